@@ -1,5 +1,5 @@
-//! A hash that the usual spellings of one schema share. It is cheap, and narrows the search for an
-//! equal schema in all subjects to the few that are worth parsing.
+//! A hash that stays the same when a schema is formatted differently. It is cheap to compute, and
+//! narrows the search for an equal schema in all subjects to the few that are worth parsing.
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
@@ -7,21 +7,21 @@ use crate::record::Reference;
 use crate::schema::PROTOBUF;
 
 pub fn fingerprint(kind: &str, text: &str, references: &[Reference]) -> u64 {
-    let own = if kind == PROTOBUF {
-        sum(declarations(text))
+    let text_hash = if kind == PROTOBUF {
+        set_hash(declarations(text))
     } else if text.contains("\\u")
         && let Ok(json) = text.parse::<serde_json::Value>()
     {
         // Python and Go escape characters that Java and JavaScript don't.
-        sum(words(&json.to_string()))
+        set_hash(words(&json.to_string()))
     } else {
-        sum(words(text))
+        set_hash(words(text))
     };
-    own ^ sum(references.iter())
+    text_hash ^ set_hash(references.iter())
 }
 
-/// Neither order nor repetition matters.
-fn sum(items: impl Iterator<Item = impl Hash>) -> u64 {
+/// Hashes the items as a set: neither their order nor repetitions matter.
+fn set_hash(items: impl Iterator<Item = impl Hash>) -> u64 {
     let mut hashes: Vec<_> = items
         .map(|item| BuildHasherDefault::<DefaultHasher>::new().hash_one(item))
         .collect();
@@ -53,19 +53,19 @@ fn is_separator(character: char) -> bool {
     character.is_ascii() && !character.is_ascii_alphanumeric() && !matches!(character, '_' | '.')
 }
 
-/// The names and numbers in a .proto file, which are the same in the text that its descriptor is
-/// printed as.
+/// The names and numbers that a .proto file declares. They stay the same when the file is compiled
+/// to a descriptor and printed again.
 fn declarations(mut text: &str) -> impl Iterator<Item = (&str, &str)> {
     let tokens = std::iter::from_fn(move || {
         text = text.trim_start();
-        let enclosed = [
+        let delimiters = [
             ("//", "\n"),
             ("/*", "*/"),
             ("\"", "\""),
             ("'", "'"),
             ("[", "]"),
         ];
-        let length = match enclosed.iter().find(|(open, _)| text.starts_with(open)) {
+        let length = match delimiters.iter().find(|(open, _)| text.starts_with(open)) {
             Some((open, close)) => open.len() + text[open.len()..].find(close)? + close.len(),
             None => text.find(is_separator)?.max(1),
         };
@@ -73,12 +73,13 @@ fn declarations(mut text: &str) -> impl Iterator<Item = (&str, &str)> {
         text = rest;
         Some(token)
     });
-    let mut last = [""; 3];
+
+    let mut window = [""; 3];
     tokens
         .filter(|token| !token.starts_with('/'))
         .filter_map(move |token| {
-            last = [last[1], last[2], token];
-            match last {
+            window = [window[1], window[2], token];
+            match window {
                 [keyword @ ("package" | "message" | "enum"), name, ";" | "{"] => {
                     Some((keyword, name))
                 }

@@ -1,4 +1,5 @@
-//! What the registry needs of Avro, Protobuf and JSON Schema.
+//! The trait that Avro, Protobuf and JSON Schema implement for the registry, and their common
+//! limits.
 
 use serde::Serialize;
 
@@ -28,7 +29,8 @@ pub struct Problem {
 /// How a payload is framed, and which of a Protobuf file's messages it holds.
 #[derive(Clone, Copy)]
 pub struct Payload<'a> {
-    /// The payload follows a schema's id, so in Protobuf it begins with the message's indexes.
+    /// True if the payload follows a schema's id, so that in Protobuf it begins with the message's
+    /// indexes.
     pub has_indexes: bool,
     /// The message's name; the first one by default. Indexes that are read take precedence.
     pub message: Option<&'a str>,
@@ -42,15 +44,16 @@ pub trait Format: Sized {
     /// The text that is stored and returned.
     fn text(&self) -> String;
 
-    /// Equal for texts that are one schema. With `normalize`, the order of declarations that means
-    /// nothing is ignored. Protobuf's texts must also agree on the indexes of their messages.
+    /// A canonical form, which is equal for two texts of the same schema. With `normalize`, the
+    /// order of declarations is ignored where it has no effect. Two Protobuf texts must also agree
+    /// on the indexes of their messages.
     fn identity(&self, normalize: bool) -> String;
 
-    /// Why this schema cannot read what `writer` wrote. It fails if it cannot tell within its
-    /// limits.
+    /// Lists the reasons why this schema cannot read what `writer` wrote. Fails if the comparison
+    /// exceeds its limits.
     fn problems(&self, writer: &Self) -> Result<Vec<Problem>, String>;
 
-    /// Gives one line of JSON, which `encode` accepts.
+    /// Decodes a record to one line of JSON, which `encode` accepts.
     fn decode(&self, bytes: &[u8], payload: Payload) -> Result<String, String>;
 
     fn encode(&self, json: &str, payload: Payload) -> Result<Vec<u8>, String>;

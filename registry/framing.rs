@@ -1,8 +1,8 @@
 //! How a key or value names its schema.
 //!
-//! It begins with the byte 0 and the id (4 bytes, big-endian). Alternatively, a header holds that
-//! prefix, or the byte 1 and a GUID (16 bytes). Protobuf's message indexes follow the id or GUID,
-//! wherever that is.
+//! A key or value begins with the byte 0 and the id (4 bytes, big-endian). Alternatively, a header
+//! holds that prefix, or the byte 1 and a GUID (16 bytes). Protobuf's message indexes follow the id
+//! or GUID, wherever that is.
 
 use apache_avro::Uuid;
 
@@ -11,7 +11,7 @@ use crate::protobuf;
 
 /// How much of an unknown payload is searched for texts.
 const SEARCHED_BYTES_MAX: usize = 1 << 20;
-/// Shorter runs of characters are mostly numbers.
+/// The shortest text that is shown. Shorter runs of printable bytes are mostly encoded numbers.
 const TEXT_BYTES_MIN: usize = 3;
 
 pub enum SchemaId {
@@ -23,7 +23,8 @@ pub fn prefix(id: u32) -> Vec<u8> {
     [&[0][..], &id.to_be_bytes()].concat()
 }
 
-/// The schema's id, and the two parts of what follows it.
+/// The schema's id, and the payload in two parts: what follows the id, and `bytes` if the id was in
+/// the header.
 pub fn split<'a>(bytes: &'a [u8], header: Option<&'a [u8]>) -> Option<(SchemaId, [&'a [u8]; 2])> {
     let (first, second) = header.map_or((bytes, &[][..]), |header| (header, bytes));
     match first.split_first()? {
@@ -47,7 +48,8 @@ pub fn readable(payload: &[u8], has_indexes: bool) -> Option<String> {
 }
 
 fn as_json(payload: &[u8]) -> Option<String> {
-    // A lone digit is more likely one of Avro's numbers.
+    // Accept only objects, arrays and strings. A lone digit is more likely a number in Avro's
+    // encoding.
     payload.first().filter(|first| b"{[\"".contains(first))?;
     compact(str::from_utf8(payload).ok()?, "value").ok()
 }

@@ -7,12 +7,12 @@ pub trait Float: Copy + Display + FromStr + Into<f64> {}
 impl Float for f32 {}
 impl Float for f64 {}
 
-/// The nearest value, unless that is infinite, is 0 for another number, or changes a number written
-/// as an integer.
+/// Parses a number to the nearest float. Returns `None` if that is infinite, if a nonzero number
+/// would become 0, or if a number that is written as an integer would change.
 pub fn float<T: Float>(text: &str) -> Option<T> {
     let number: T = text.parse().ok()?;
     let wide: f64 = number.into();
-    let is_kept = if wide == 0.0 {
+    let is_acceptable = if wide == 0.0 {
         !text
             .split(['e', 'E'])
             .next()?
@@ -26,5 +26,5 @@ pub fn float<T: Float>(text: &str) -> Option<T> {
             .iter()
             .any(|it| it.trim_start_matches('-') == text.trim_start_matches(['-', '+', '0']))
     };
-    (is_kept && wide.is_finite()).then_some(number)
+    (is_acceptable && wide.is_finite()).then_some(number)
 }

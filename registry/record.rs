@@ -113,8 +113,9 @@ impl StoredSchema {
         }
     }
 
-    /// tabmq 0.5.0 would take the records of a text with [`NOTE`] for other messages. It refuses a
-    /// version whose `deleted` is a number, while Confluent reads that as a boolean.
+    /// The record that stores this version. tabmq 0.5.0 would misread the message indexes of a text
+    /// with [`NOTE`], so such a version is written with `deleted` as a number: 0.5.0 refuses that,
+    /// while Confluent reads it as a boolean.
     pub fn record(&self) -> Record {
         if !self.schema.starts_with(NOTE) {
             return self.key().record(self);
@@ -167,7 +168,7 @@ pub fn digest(text: &str, references: &[Reference]) -> Uuid {
     Uuid::from_bytes(md5.finalize().into())
 }
 
-/// Clients send what they don't use as null, false or empty.
+/// True if a value is in use. Clients send the fields that they don't use as null, false or empty.
 pub fn is_set(value: &Value) -> bool {
     match value {
         Value::Null | Value::Bool(false) => false,
@@ -185,10 +186,10 @@ pub fn first_set<'a>(fields: &Fields, names: &[&'a str]) -> Option<&'a str> {
         .find(|name| fields.get(*name).is_some_and(is_set))
 }
 
-/// The id in a value that need not be valid JSON. Digits at its very end may be cut off, and don't
-/// count.
+/// Finds the schema's id in a damaged value, which need not be valid JSON. Digits at the value's
+/// very end don't count, because more may have been cut off.
 pub fn salvaged_id(value: &[u8]) -> Option<i32> {
-    let after_name = |rest: &str| {
+    let parse_id = |rest: &str| {
         let rest = rest
             .trim_start()
             .strip_prefix(':')?
@@ -202,6 +203,6 @@ pub fn salvaged_id(value: &[u8]) -> Option<i32> {
     String::from_utf8_lossy(value)
         .split("\"id\"")
         .skip(1)
-        .filter_map(after_name)
+        .filter_map(parse_id)
         .max()
 }

@@ -57,7 +57,7 @@ pub fn parse(state: &State, stored: &StoredSchema) -> Result<ParsedSchema, Strin
     ParsedSchema::new(stored.kind(), &stored.schema, &walk.imports)
 }
 
-/// Another registry may have stored what this one cannot parse.
+/// Parses a stored version. That can fail, because another registry may have stored it.
 pub fn parse_version(state: &State, version: &Version) -> ApiResult<ParsedSchema> {
     parse(state, version.read()?).map_err(|reason| {
         Code::InvalidSchema.because(format!("The stored {version} is invalid: {reason}"))
@@ -67,7 +67,8 @@ pub fn parse_version(state: &State, version: &Version) -> ApiResult<ParsedSchema
 /// Collects the schemas that one refers to, directly or through others.
 struct Walk<'a> {
     state: &'a State,
-    /// A name is followed only the first time, which also ends cycles.
+    /// The names of the references that were followed. Each is followed only once, which also ends
+    /// cycles.
     names: BTreeSet<&'a str>,
     imports: Vec<Import<'a>>,
 }
@@ -81,11 +82,11 @@ impl<'a> Walk<'a> {
         }
         for reference in stored.references() {
             if self.names.insert(&reference.name) {
-                let found = target(self.state, reference, true)?;
-                self.visit(found, depth + 1)?;
+                let referenced = target(self.state, reference, true)?;
+                self.visit(referenced, depth + 1)?;
                 self.imports.push(Import {
                     name: &reference.name,
-                    text: &found.schema,
+                    text: &referenced.schema,
                 });
                 check_size(&self.imports)?;
             }

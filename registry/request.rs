@@ -4,7 +4,7 @@ use serde::de::DeserializeOwned;
 
 use crate::response::{ApiResult, Code, unsupported};
 
-/// Room for the longest schema as a JSON string.
+/// The longest body. It has room for the longest schema as a JSON string.
 pub const BODY_BYTES_MAX: usize = 2 << 20;
 const SUBJECT_BYTES_MAX: usize = 4096;
 
@@ -22,6 +22,7 @@ impl<'a> Request<'a> {
                 "The request is longer than {BODY_BYTES_MAX} bytes."
             )));
         }
+
         let (path, query) = url.split_once('?').unwrap_or((url, ""));
         let path: Option<_> = path
             .trim_matches('/')
@@ -41,7 +42,7 @@ impl<'a> Request<'a> {
         })
     }
 
-    /// Empty if the parameter is absent.
+    /// A query parameter's value, or an empty string if it is absent.
     pub fn text(&self, name: &str) -> &str {
         self.parameters
             .iter()
@@ -55,11 +56,11 @@ impl<'a> Request<'a> {
 
     pub fn subject_prefix(&self) -> ApiResult<&str> {
         let prefix = self.text("subjectPrefix");
-        // This stands for all contexts.
+        // The prefix `:*:` stands for all contexts.
         unqualified(prefix.strip_prefix(":*:").unwrap_or(prefix))
     }
 
-    /// The items that `offset` and `limit` select. A negative limit is none.
+    /// The items that the parameters `offset` and `limit` select. A negative limit means no limit.
     pub fn page<T>(&self, items: impl Iterator<Item = T>) -> ApiResult<Vec<T>> {
         let count = |name| match self.text(name) {
             "" => Ok(None),
@@ -101,7 +102,7 @@ pub fn subject_name(name: &str) -> ApiResult<&str> {
     Ok(name)
 }
 
-/// Gives -1 for the latest version.
+/// Parses a version. Returns -1 for the latest one.
 pub fn version_number(text: &str) -> ApiResult<i32> {
     match text.parse() {
         Ok(number @ (-1 | 1..)) => Ok(number),

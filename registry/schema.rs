@@ -56,7 +56,7 @@ impl ParsedSchema {
         dispatch!(self.text())
     }
 
-    /// What is accepted, although it is wrong.
+    /// Sentences about mistakes that the schema is accepted with, such as an invalid Avro default.
     pub fn warnings(&self) -> Vec<String> {
         if let Self::Avro(schema) = self {
             schema.warnings()

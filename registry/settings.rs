@@ -53,7 +53,8 @@ const CONTRACT_CONFIGS: &[&str] = &[
 ];
 
 impl Setting {
-    /// The choice in effect. It fails for one that only another registry knows.
+    /// The value in effect for a subject, or globally. Fails if another registry has stored a value
+    /// that this one does not know.
     pub fn choice(&self, state: &State, subject: Option<&str>) -> ApiResult<&'static str> {
         self.inherited(state, subject, self.field)
             .map_or(Ok(self.fallback(state)), |value| self.parse(value))
@@ -78,19 +79,20 @@ impl Setting {
             .unwrap_or_default()
     }
 
+    /// A field of the subject's settings, or else of the global ones.
     fn inherited<'a>(
         &self,
         state: &'a State,
         subject: Option<&str>,
         field: &str,
     ) -> Option<&'a Value> {
-        let of = |scope| {
+        let in_scope = |scope| {
             state
                 .settings(self.keytype, scope)?
                 .get(field)
                 .filter(|value| !value.is_null())
         };
-        of(subject).or_else(|| of(None))
+        in_scope(subject).or_else(|| in_scope(None))
     }
 
     fn fallback(&self, state: &State) -> &'static str {
@@ -121,6 +123,7 @@ impl Setting {
                 self.noun
             )));
         }
+
         let mut fields = stored.cloned().unwrap_or_default();
         fields.retain(|name, value| {
             !value.is_null() && !["subject", "offset", "ts"].contains(&name.as_str())
@@ -133,7 +136,7 @@ impl Setting {
         Ok(Response::json(fields))
     }
 
-    /// The stored fields with another choice.
+    /// The stored fields, with the setting changed to `choice`.
     fn updated(&self, state: &State, subject: Option<&str>, choice: &str) -> Fields {
         let mut fields = state
             .settings(self.keytype, subject)
@@ -159,6 +162,7 @@ pub fn put_config(state: &State, request: &Request, subject: Option<&str>) -> Ap
             _ => return Err(unsupported(&format!("the config {name}={value}"))),
         }
     }
+
     check_writable(state, subject)?;
     let level = match level {
         Some(level) => level,
@@ -166,6 +170,7 @@ pub fn put_config(state: &State, request: &Request, subject: Option<&str>) -> Ap
         None if normalize.is_some() => CONFIG.choice(state, subject)?,
         None => CONFIG.parse(&Value::Null)?,
     };
+
     let mut fields = CONFIG.updated(state, subject, level);
     fields.extend(normalize.clone());
     let body: Fields = normalize
@@ -184,6 +189,7 @@ pub fn put_mode(state: &State, request: &Request, subject: Option<&str>) -> ApiR
         }
         given => MODE.parse(given.unwrap_or(&Value::Null))?,
     };
+
     let is_live = |subject| state.latest(subject, false).is_some();
     if mode == "IMPORT"
         && !request.flag("force")
@@ -194,6 +200,7 @@ pub fn put_mode(state: &State, request: &Request, subject: Option<&str>) -> ApiR
             Code::NotPermitted.because("Schemas exist already, so IMPORT mode needs ?force=true.")
         );
     }
+
     let record = Key::new(KeyType::Mode, subject).record(&MODE.updated(state, subject, mode));
     Ok(Response::json(json!({ "mode": mode })).storing(vec![record]))
 }
@@ -216,7 +223,7 @@ pub fn check_writable(state: &State, subject: Option<&str>) -> ApiResult<()> {
     Ok(())
 }
 
-/// Another registry may have stored an alias.
+/// Refuses a subject with an alias, which another registry may have stored.
 pub fn check_no_alias(state: &State, subject: &str) -> ApiResult<()> {
     match state
         .settings(KeyType::Config, Some(subject))
@@ -229,8 +236,8 @@ pub fn check_no_alias(state: &State, subject: &str) -> ApiResult<()> {
     }
 }
 
-/// In the registry that stored a contract, a new version inherits it from the config or the latest
-/// version.
+/// Refuses a subject with a data contract in its config or its latest version. The registry that
+/// stored the contract would pass it on to a new version, which this one can't do.
 pub fn check_no_contract(state: &State, subject: &str) -> ApiResult<()> {
     if CONTRACT_CONFIGS.iter().any(|name| {
         CONFIG

@@ -1,4 +1,5 @@
-//! What JavaScript calls. Errors are thrown as an `Error` with a sentence for the user.
+//! The registry's WebAssembly bindings. Errors are thrown as an `Error` with a sentence for the
+//! user.
 
 use wasm_bindgen::prelude::*;
 
@@ -27,7 +28,7 @@ impl Registry {
         let level = level
             .map(|level| settings::CONFIG.parse(&level.into()))
             .transpose();
-        state.default_level = thrown(level.map_err(|error| error.message))?;
+        state.default_level = or_js_error(level.map_err(|error| error.message))?;
         Ok(Self(state))
     }
 
@@ -57,8 +58,8 @@ impl Registry {
     }
 }
 
-/// The longest body that `handle` accepts. It answers a longer one with 413, so one byte more is
-/// enough to read.
+/// The longest body that `handle` accepts. It answers a longer one with 413, so a host needs to
+/// read only one byte more than this.
 #[wasm_bindgen(js_name = bodyBytesMax)]
 pub fn body_bytes_max() -> usize {
     request::BODY_BYTES_MAX
@@ -81,12 +82,11 @@ impl Schema {
             .iter()
             .map(|[name, text]| Import { name, text })
             .collect();
-        thrown(ParsedSchema::new(kind, text, &imports).map(Self))
+        or_js_error(ParsedSchema::new(kind, text, &imports).map(Self))
     }
 
-    /// One line of JSON for a key or value in which `schemaId`, given the same arguments, finds an
-    /// id.
-    /// With `keeps_names`, Protobuf's fields are named as in their file.
+    /// Decodes a key or value to one line of JSON. `schemaId` must find an id in the same
+    /// arguments. With `keeps_names`, Protobuf's fields are named as in their file.
     pub fn decode(
         &self,
         bytes: &[u8],
@@ -94,7 +94,7 @@ impl Schema {
         keeps_names: Option<bool>,
     ) -> Result<String, JsError> {
         let bytes = payload(bytes, header)?;
-        thrown(
+        or_js_error(
             match self.0.protobuf().filter(|_| keeps_names == Some(true)) {
                 Some(schema) => schema.decode_with_names(&bytes, FRAMED),
                 None => self.0.decode(&bytes, FRAMED),
@@ -102,8 +102,8 @@ impl Schema {
         )
     }
 
-    /// The full name of the Protobuf message as which `decode` reads the same arguments. The other
-    /// formats have none.
+    /// The full name of the Protobuf message that `decode` would read from the same arguments. The
+    /// other formats have none.
     #[wasm_bindgen(js_name = messageOf)]
     pub fn message_of(
         &self,
@@ -113,14 +113,14 @@ impl Schema {
         let Some(schema) = self.0.protobuf() else {
             return Ok(None);
         };
-        let (message, _) = thrown(schema.split(&payload(bytes, header)?, FRAMED))?;
+        let (message, _) = or_js_error(schema.split(&payload(bytes, header)?, FRAMED))?;
         Ok(Some(message.full_name().into()))
     }
 
     /// One line of JSON for bytes that have no prefix.
     #[wasm_bindgen(js_name = decodeBare)]
     pub fn decode_bare(&self, bytes: &[u8], message: Option<String>) -> Result<String, JsError> {
-        thrown(self.0.decode(
+        or_js_error(self.0.decode(
             bytes,
             Payload {
                 has_indexes: false,
@@ -129,7 +129,7 @@ impl Schema {
         ))
     }
 
-    /// With an `id`, the bytes begin with Confluent's prefix.
+    /// Encodes JSON. With an `id`, the bytes begin with Confluent's prefix.
     pub fn encode(
         &self,
         json: &str,
@@ -142,7 +142,7 @@ impl Schema {
         };
         Ok([
             id.map(framing::prefix).unwrap_or_default(),
-            thrown(self.0.encode(json, payload))?,
+            or_js_error(self.0.encode(json, payload))?,
         ]
         .concat())
     }
@@ -162,7 +162,9 @@ impl Schema {
 
     /// Why this schema cannot read what `writer` wrote, as the JSON `[{code, path, message}]`.
     pub fn problems(&self, writer: &Schema) -> Result<String, JsError> {
-        Ok(serde_json::to_string(&thrown(self.0.problems(&writer.0))?)?)
+        Ok(serde_json::to_string(&or_js_error(
+            self.0.problems(&writer.0),
+        )?)?)
     }
 }
 
@@ -197,6 +199,6 @@ fn payload(bytes: &[u8], header: Option<Vec<u8>>) -> Result<Vec<u8>, JsError> {
         .ok_or_else(|| JsError::new("The record has no schema id."))
 }
 
-fn thrown<T>(result: Result<T, String>) -> Result<T, JsError> {
+fn or_js_error<T>(result: Result<T, String>) -> Result<T, JsError> {
     result.map_err(|message| JsError::new(&message))
 }

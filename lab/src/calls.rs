@@ -1,5 +1,5 @@
-//! What the page asks of a run, as JSON: `{ "seek": { "to": 1500 } }`. `www/js/lab/types.d.ts` has
-//! the answers.
+//! The calls that the page makes on a run, as JSON such as `{ "seek": { "to": 1500 } }`.
+//! `www/js/lab/types.d.ts` has the shapes of the answers.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -22,7 +22,7 @@ use crate::{frames, guests, scene, why};
 
 /// How far a step looks ahead, in ms.
 const SEARCH_MS: i32 = 30_000;
-/// A run has settled after this time with nothing but routine, in ms: longer than any timeout of
+/// A run has settled after this many ms of only routine traffic. That is longer than any timeout of
 /// the Lab's brokers.
 const QUIET_MS: i32 = 5000;
 /// The most facts in a list.
@@ -39,7 +39,7 @@ enum Call {
     Seek {
         to: i32,
     },
-    /// To the next or the previous fact of a kind: see `is_of`.
+    /// Moves the clock to the next or the previous fact of a kind: see `is_of_kind`.
     Step {
         kind: String,
         #[serde(default)]
@@ -198,29 +198,30 @@ impl Run {
         })
     }
 
-    /// Returns the fact at which the clock has stopped.
+    /// Moves the clock to the next or the previous fact of a kind, and returns that fact.
     fn step(&mut self, kind: &str, back: bool) -> Option<FactId> {
         if back {
             let earlier = self
                 .facts()
                 .iter()
-                .rfind(|fact| (0..self.now()).contains(&fact.at) && is_of(kind, fact))?
+                .rfind(|fact| (0..self.now()).contains(&fact.at) && is_of_kind(kind, fact))?
                 .clone();
             self.seek(earlier.at);
             return Some(earlier.id);
         }
-        let mut found = None;
+
+        let mut next_fact = None;
         self.find(SEARCH_MS, |_, facts| {
-            found = facts
+            next_fact = facts
                 .iter()
-                .find(|fact| is_of(kind, fact))
+                .find(|fact| is_of_kind(kind, fact))
                 .map(|fact| fact.id);
-            found.is_some()
+            next_fact.is_some()
         });
-        found
+        next_fact
     }
 
-    /// A check about something that does not exist never holds.
+    /// Plays until a check holds. A check about something that does not exist never holds.
     fn until(&mut self, check: &Check) -> bool {
         self.find(SEARCH_MS, |stage, facts| {
             !facts.is_empty()
@@ -231,13 +232,13 @@ impl Run {
 
     /// Goes to the time after which there are only heartbeats and empty fetches.
     fn settle(&mut self) -> bool {
-        let mut busy_at = self
+        let mut last_busy_at = self
             .script
             .commands
             .last()
             .map_or(0, |last| last.at)
             .max(self.now());
-        let is_settled = self.find(busy_at - self.now() + SEARCH_MS, |stage, facts| {
+        let is_settled = self.find(last_busy_at - self.now() + SEARCH_MS, |stage, facts| {
             let matters =
                 |fact: &Rc<Fact>| fact.is_notable() || has_payload(fact) || is_commit(fact);
             if facts.iter().any(matters)
@@ -245,12 +246,12 @@ impl Run {
                 || !stage.operator.is_idle()
                 || stage.queues.as_ref().is_some_and(QueueSide::is_busy)
             {
-                busy_at = busy_at.max(stage.now());
+                last_busy_at = last_busy_at.max(stage.now());
             }
-            stage.now() >= busy_at + QUIET_MS
+            stage.now() >= last_busy_at + QUIET_MS
         });
         if is_settled {
-            self.seek(busy_at);
+            self.seek(last_busy_at);
         }
         is_settled
     }
@@ -268,6 +269,7 @@ impl Run {
         }))
     }
 
+    /// A fact with its causes and effects. For a frame, it also has the request and the response.
     fn explain(&self, id: FactId) -> Option<Value> {
         let fact = self.facts().get(id)?;
         let later = || self.facts()[id..].iter().map(Rc::as_ref);
@@ -276,8 +278,9 @@ impl Run {
         let effects = later().filter(|other| other.cause == Some(id) && !is_state(other));
         let causes = why::why(self.facts(), id)
             .into_iter()
-            .map(|(link, fact)| json!({ "link": link, "fact": self.shown(fact) }));
-        let mut answer = json!({ "fact": self.shown(fact), "causes": Value::from_iter(causes), "effects": self.list(effects) });
+            .map(|(link, fact)| json!({ "link": link, "fact": self.fact_json(fact) }));
+        let mut answer = json!({ "fact": self.fact_json(fact), "causes": Value::from_iter(causes), "effects": self.list(effects) });
+
         if let Some(frame) = fact.frame() {
             let request = frame.answers.unwrap_or(id);
             let response = later().find(|other| {
@@ -285,16 +288,16 @@ impl Run {
                     .frame()
                     .is_some_and(|frame| frame.answers == Some(request))
             });
-            // The input of the turn in which a parked request was answered is what it has waited
-            // for.
+            // A parked request was waiting for the input that caused its response.
             let awaited = response
                 .and_then(|response| response.cause)
                 .filter(|cause| *cause != request);
             answer["frame"] = json!({
-                "fields": frames::fields(frame), "bytes": hex::encode(&frame.bytes), "request": self.shown(&self.journal[request]),
-                "response": response.map(|fact| self.shown(fact)), "awaited": awaited.map(|id| self.shown(&self.journal[id])),
+                "fields": frames::fields(frame), "bytes": hex::encode(&frame.bytes), "request": self.fact_json(&self.journal[request]),
+                "response": response.map(|fact| self.fact_json(fact)), "awaited": awaited.map(|id| self.fact_json(&self.journal[id])),
             });
         }
+
         if let Some(&[number]) = fact.of_queues().map(|fact| &fact.messages[..]) {
             answer["steps"] = self.steps(number);
         }
@@ -318,11 +321,11 @@ impl Run {
         self.list(self.facts().iter().map(Rc::as_ref).filter(concerns))
     }
 
-    /// Everything that happened to a record, with the commit by which each group has left it
-    /// behind.
+    /// Everything that happened to a record, including the commit with which each group moved past
+    /// it.
     fn trace(&self, record: RecordId) -> Value {
         let mut place = None;
-        let mut groups = BTreeSet::new();
+        let mut groups_past_it = BTreeSet::new();
         self.list(self.facts().iter().map(Rc::as_ref).filter(|fact| {
             if let Some(
                 ClusterEvent::OffsetsCommitted {
@@ -340,9 +343,11 @@ impl Run {
                 },
             ) = fact.event()
             {
-                return place.is_some_and(|(of, at)| of == (topic, *partition) && at < *offset)
-                    && groups.insert(group);
+                return place.is_some_and(|(record_partition, record_offset)| {
+                    record_partition == (topic, *partition) && record_offset < *offset
+                }) && groups_past_it.insert(group);
             }
+
             let Some(index) = fact.records.iter().position(|other| *other == record) else {
                 return false;
             };
@@ -363,13 +368,13 @@ impl Run {
     fn list<'a>(&self, facts: impl Iterator<Item = &'a Fact>) -> Value {
         facts
             .take(LISTED_MAX)
-            .map(|fact| self.shown(fact))
+            .map(|fact| self.fact_json(fact))
             .collect()
     }
 
-    /// A fact with its records as people know them. A frame that was dropped has no time of
-    /// arrival.
-    fn shown(&self, fact: &Fact) -> Value {
+    /// A fact as JSON, with the numbers that the page shows on its records. A frame that was
+    /// dropped has no time of arrival.
+    fn fact_json(&self, fact: &Fact) -> Value {
         let mut json = json!(fact);
         let entries = || {
             fact.records
@@ -378,10 +383,12 @@ impl Run {
         };
         json["numbers"] = entries().map(|entry| entry.number).collect();
         json["lane"] = json!(entries().find_map(|entry| entry.lane()));
+
         if let Some(arrives) = fact.frame().and_then(|frame| frame.arrives) {
-            let then = &self.facts()[self.facts().partition_point(|other| other.at < arrives)..];
-            let mut then = then.iter().take_while(|other| other.at == arrives);
-            if then.any(|other| {
+            let at_arrival =
+                &self.facts()[self.facts().partition_point(|other| other.at < arrives)..];
+            let mut at_arrival = at_arrival.iter().take_while(|other| other.at == arrives);
+            if at_arrival.any(|other| {
                 other.cause == Some(fact.id) && matches!(other.what, FactKind::Dropped)
             }) {
                 json["arrives"] = Value::Null;
@@ -412,7 +419,7 @@ fn latest(
 
 /// `kind` is `any`, `frame`, `storage`, `decision`, or the type of a decision such as
 /// `brokerFenced`.
-fn is_of(kind: &str, fact: &Fact) -> bool {
+fn is_of_kind(kind: &str, fact: &Fact) -> bool {
     match kind {
         "any" => {
             fact.is_notable()

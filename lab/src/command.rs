@@ -17,7 +17,7 @@ use crate::service::Service;
 /// The longest run, in ms.
 pub const TIME_MAX: i32 = 300_000;
 pub const BROKERS_MAX: i32 = 9;
-/// Of one topic.
+/// The most partitions of one topic.
 pub const PARTITIONS_MAX: i32 = 12;
 
 pub type Broker = Whole<1, BROKERS_MAX>;
@@ -25,8 +25,8 @@ pub type Time = Whole<0, TIME_MAX>;
 pub type Pace = Whole<5, 60_000>;
 pub type Count = Whole<0, 5000>;
 
-/// What a command or a figure needs. A file has the earliest version that can hold it, so that
-/// earlier builds refuse only what they can't play.
+/// The feature that a command or a figure needs. A file is saved in the earliest version that can
+/// hold its features, so that older builds refuse only what they can't play.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Feature {
     Kafka,
@@ -62,7 +62,7 @@ pub struct Timed {
     /// In ms since the start of the run.
     pub at: i32,
     pub command: Command,
-    /// The same for each further instance of a service.
+    /// A copy of the command for each further instance of a service.
     pub instances: Vec<Command>,
     /// The command as it was written, with `at`.
     pub json: Value,
@@ -81,6 +81,7 @@ impl Timed {
         let Some(Value::String(name)) = fields.remove("do") else {
             return Err(InputError::new("do", "must be the name of a command"));
         };
+
         let service = Rc::new(Service::take(&name, &mut fields)?);
         let command = Command::read(&name, &fields, &service)?;
         let instances = (2..=service.instances.0)
@@ -92,6 +93,7 @@ impl Timed {
                 Command::read(&name, &fields, &service)
             })
             .collect::<InputResult<_>>()?;
+
         let at = begin + at.0;
         let mut json = json.clone();
         json["at"] = at.into();
@@ -162,7 +164,7 @@ commands! {
 impl Command {
     fn read(name: &str, fields: &Map<String, Value>, service: &Rc<Service>) -> InputResult<Self> {
         let fields = with_defaults(fields.clone(), Self::fields(name));
-        // In this form serde can name the field that is wrong.
+        // With the name as the only key, serde's error has the path of the field that is wrong.
         let mut command: Command = read(&json!({ name: fields })).map_err(|error| {
             let place = error
                 .place
@@ -170,7 +172,8 @@ impl Command {
                 .map_or("do", |place| place.trim_start_matches('.'));
             InputError::new(place, error.what.replace("unknown variant", "unknown word"))
         })?;
-        let own = match &mut command {
+
+        let service_field = match &mut command {
             Command::Producer(spec) => Rc::get_mut(spec).map(|spec| &mut spec.service),
             Command::Consumer(spec) => Rc::get_mut(spec).map(|spec| &mut spec.service),
             Command::Publisher(spec) => Rc::get_mut(spec).map(|spec| &mut spec.service),
@@ -179,9 +182,10 @@ impl Command {
             Command::Receiver(spec) => Rc::get_mut(spec).map(|spec| &mut spec.service),
             _ => None,
         };
-        if let Some(own) = own {
-            own.clone_from(service);
+        if let Some(service_field) = service_field {
+            service_field.clone_from(service);
         }
+
         command.check()?;
         Ok(command)
     }
@@ -375,7 +379,7 @@ choices! {
     }
 }
 
-/// As on the wire.
+/// A producer's `acks`, as the number in a Produce request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "Value")]
 pub struct Acks(pub i16);
@@ -426,8 +430,8 @@ fn text_of(json: &Value) -> String {
         .map_or_else(|| json.to_string(), str::to_owned)
 }
 
-/// The name of a client, a topic, a group or a key: short enough for the picture, and one word in a
-/// check.
+/// The name of a client, a topic, a group or a key. It is short enough for the page's picture, and
+/// a `Check` reads it as one word.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 #[serde(try_from = "String")]
 pub struct Name(Rc<str>);
@@ -439,7 +443,7 @@ impl Name {
         Self(name.into())
     }
 
-    /// Checks a name that may have `max` characters.
+    /// Checks a name that may have up to `max` characters.
     pub fn up_to(name: &str, max: usize) -> Result<Self, String> {
         let is_word = name.starts_with(char::is_alphabetic)
             && name

@@ -18,7 +18,7 @@ use crate::queues::step::QueueFact;
 /// What brokers' clocks show at the start of a run: 2027-01-01, 00:00 UTC.
 const ORIGIN: u64 = 1_798_761_600_000;
 
-/// The brokers' time at `ms` since the start of the run.
+/// Converts `ms` since the start of the run to the brokers' time.
 pub fn instant(ms: i32) -> Instant {
     Instant(ORIGIN.saturating_add_signed(ms.into()))
 }
@@ -45,7 +45,7 @@ pub struct Fact {
     pub at: i32,
     /// Who acted.
     pub node: Node,
-    /// The input of the turn in which the node acted.
+    /// The input that the node was handling when it acted.
     pub cause: Option<FactId>,
     /// The records concerned.
     pub records: Vec<RecordId>,
@@ -81,7 +81,7 @@ pub enum FactKind {
         #[serde(serialize_with = "as_written")]
         command: Rc<Timed>,
     },
-    /// The command that is the cause could not be carried out.
+    /// A command could not be carried out. That command is the fact's cause.
     Refused {
         reason: String,
         coded: Coded,
@@ -89,7 +89,7 @@ pub enum FactKind {
     /// A timer was due.
     Timer,
     Frame(Frame),
-    /// The frame that is the cause did not reach its receiver.
+    /// A frame did not reach its receiver. That frame is the fact's cause.
     Dropped,
     /// A storage operation has completed, which was submitted at `since`.
     Stored {
@@ -113,7 +113,7 @@ pub enum FactKind {
 
     /// A program gave a record to its producer.
     Sent,
-    /// The producer reported success. With acks=0 it knows no place.
+    /// The producer reported success. With acks=0 it does not know the record's location.
     Acked {
         place: Option<RecordLocation>,
     },
@@ -140,7 +140,7 @@ pub enum FactKind {
         place: RecordLocation,
         times: u32,
     },
-    /// It has finished the record.
+    /// The consumer's program has finished the record.
     Processed {
         place: RecordLocation,
     },
@@ -255,7 +255,7 @@ impl Fact {
                 | SegmentsDeleted { topic, .. }
                 | LogCompacted { topic, .. },
             ) => !is_internal(topic.as_str()),
-            // A moment later the group is stable.
+            // This state is left out, because the group is stable a moment later.
             Some(GroupState {
                 state: "CompletingRebalance",
                 ..
@@ -271,8 +271,8 @@ impl Fact {
         }
     }
 
-    /// True for a command that a person gave. The page's other views may send thousands of
-    /// requests.
+    /// True for a command that a person gave. That excludes the requests of the page's other views,
+    /// of which there may be thousands.
     pub fn is_order(&self) -> bool {
         let FactKind::Command { command } = &self.what else {
             return false;
@@ -283,14 +283,14 @@ impl Fact {
         )
     }
 
-    /// True for what belongs into the story of a run: commands, decisions, and what went wrong.
+    /// True for what belongs in the story of a run: commands, decisions, and what went wrong.
     pub fn is_notable(&self) -> bool {
         use FactKind::*;
         self.is_decision()
             || self.is_order()
             || self.of_queues().is_some_and(QueueFact::is_notable)
             || matches!(self.what, Refused { .. } | Violation { .. } | Lost { .. } | Failed { .. } | Assigned { .. })
-            // A program that ends by itself has no command that tells of it.
+            // A program that ends by itself is notable, because no command shows that it has ended.
             || (matches!(self.what, Process { .. }) && self.cause.is_none() && self.at >= 0)
     }
 }

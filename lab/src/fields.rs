@@ -1,5 +1,5 @@
-//! The commands' fields as data, from which the page builds its forms and fits a setup into the
-//! Lab.
+//! Describes the commands' fields as data. The page uses this to build its forms, and to adapt a
+//! setup to the Lab's limits.
 //!
 //! The macros declare a type as usual, and describe it too. A field's default follows `=` as JSON.
 
@@ -53,7 +53,7 @@ impl Field {
     }
 }
 
-/// The type of a field's value.
+/// A type that a field's value can have. It describes its kind and its limits.
 pub trait Described {
     fn field() -> Field;
 }

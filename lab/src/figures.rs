@@ -14,7 +14,7 @@ use crate::ledger::{Entry, GroupProgress, Ledger, Partition, RecordStatus, SendO
 use crate::queues::{Counter, QueueSide};
 use crate::stage::Stage;
 
-/// The most ranges of offsets or numbers that are named.
+/// The most ranges of offsets or record numbers that a `Count` lists.
 const RANGES_MAX: usize = 8;
 
 /// What can be counted.
@@ -97,7 +97,7 @@ pub enum Measure {
 pub struct Figure {
     pub measure: Measure,
     pub subject: Option<String>,
-    /// `None` for whatever has the subject's name.
+    /// The subject's kind, or `None` if the subject is anything that has its name.
     kind: Option<Kind>,
 }
 
@@ -115,7 +115,7 @@ pub struct Count {
     pub value: i64,
     /// Where the counted records are, such as `orders-0: 4–6, 9`.
     pub offsets: String,
-    /// Their numbers in the picture: see `ranges`.
+    /// The numbers that the page shows on these records, as ranges: see `ranges`.
     pub numbers: Vec<[i64; 2]>,
 }
 
@@ -131,7 +131,9 @@ impl Figure {
     pub fn parse(text: &str) -> Result<Self, String> {
         let (name, subject) = text
             .split_once(':')
-            .map_or((text, None), |(name, of)| (name, Some(of.to_owned())));
+            .map_or((text, None), |(name, subject_name)| {
+                (name, Some(subject_name.to_owned()))
+            });
         let measure = serde_json::from_value(name.into())
             .map_err(|_| format!("there is no figure `{name}`"))?;
         Ok(Self {
@@ -143,135 +145,154 @@ impl Figure {
 
     pub fn feature(&self) -> Feature {
         match self.measure {
-            // It came with message groups.
+            // This measure belongs to message groups, which are a JMS feature.
             Measure::KeyOvertaken => Feature::Jms,
             measure if measure >= Measure::Published => Feature::Queues,
             _ => Feature::Kafka,
         }
     }
 
-    /// False if the stage has nothing by the subject's name. The figure would be 0 whatever
-    /// happens.
+    /// False if the stage has nothing with the subject's name, so that the figure would be 0
+    /// whatever happens.
     pub fn has_subject(&self, stage: &Stage) -> bool {
         use Measure::*;
         let ledger = &stage.lab.ledger;
-        let is_client = || stage.actors.iter().any(|actor| self.is(&actor.name));
+        let is_client = || {
+            stage
+                .actors
+                .iter()
+                .any(|actor| self.matches_subject(&actor.name))
+        };
         let is_of_queues = || {
             stage
                 .queues
                 .iter()
-                .any(|queues| queues.has(|name| self.is(name)))
+                .any(|queues| queues.has(|name| self.matches_subject(name)))
         };
-        let is_place = || self.partitions(ledger).next().is_some();
+        let is_topic_or_partition = || self.partitions(ledger).next().is_some();
+
         match self.measure {
             _ if self.subject.is_none() => true,
             _ if self.feature() > Feature::Kafka => is_of_queues(),
             Failures if is_of_queues() => true,
-            Lag | Skipped if is_place() => true,
+            Lag | Skipped if is_topic_or_partition() => true,
             Delivered | DeliveredAgain | Processed | ProcessedAgain | Skipped | Lag
             | OutOfOrder | KeyOutOfOrder | Idle | Revoked | PausedMs => {
                 self.groups(ledger).next().is_some()
             }
             Leader | LeaderEpoch | Isr | Elr | LogStart | HighWatermark | LogEnd | Segments => {
-                is_place()
+                is_topic_or_partition()
             }
             Done | Requests | Failures => is_client(),
             Errors => (1..200)
                 .filter_map(ErrorCode::try_from_code)
-                .any(|error| self.is(&wire_name(error))),
+                .any(|error| self.matches_subject(&wire_name(error))),
             Events | Violations => self.of(stage).value > 0,
             Controller | QuorumEpoch | Voters | Refusals => false,
-            _ => is_client() || is_place(),
+            _ => is_client() || is_topic_or_partition(),
         }
     }
 
+    /// Computes the figure for the stage's current state.
     pub fn of(&self, stage: &Stage) -> Count {
         use Measure::*;
         let ledger = &stage.lab.ledger;
         let now = stage.now();
-        let with_fate = |fate| places(self.records(ledger).filter(|entry| entry.fate(now) == fate));
+        let with_status =
+            |fate| count_records(self.records(ledger).filter(|entry| entry.fate(now) == fate));
         let slots = |chosen: fn(&Slot) -> bool| {
-            in_slots(ledger, self.slots(ledger).filter(|(_, slot)| chosen(slot)))
+            count_slots(ledger, self.slots(ledger).filter(|(_, slot)| chosen(slot)))
         };
         let sum = |of: fn(&Partition) -> i64| {
-            plain(
+            number_only(
                 self.partitions(ledger)
                     .map(|(_, partition)| of(partition))
                     .sum::<i64>(),
             )
         };
-        let read = |of: &dyn Fn(&GroupProgress) -> Vec<RecordId>| {
-            places(
+        let group_records = |of: &dyn Fn(&GroupProgress) -> Vec<RecordId>| {
+            count_records(
                 self.groups(ledger)
                     .flat_map(of)
                     .map(|id| &ledger.records[id]),
             )
         };
-        let counted = |name: &str| {
+        let counter_total = |name: &str| {
             let counts = ledger
                 .counts
                 .iter()
-                .filter(|((figure, subject), _)| *figure == name && self.is(subject));
-            plain(counts.map(|(_, count)| count).sum::<i64>())
+                .filter(|((figure, subject), _)| *figure == name && self.matches_subject(subject));
+            number_only(counts.map(|(_, count)| count).sum::<i64>())
         };
         let of_queues =
             |of: &dyn Fn(&QueueSide) -> Count| stage.queues.as_ref().map(of).unwrap_or_default();
-        let messages =
-            |what| of_queues(&|queues| numbered(queues.ledger.counted(what, |name| self.is(name))));
+        let messages = |what| {
+            of_queues(&|queues| {
+                count_messages(
+                    queues
+                        .ledger
+                        .counted(what, |name| self.matches_subject(name)),
+                )
+            })
+        };
         let sizes = || {
             self.partitions(ledger)
                 .map(|(_, partition)| partition.slots.len())
         };
+
         match self.measure {
-            Sent => places(self.records(ledger)),
-            Acked => places(
+            Sent => count_records(self.records(ledger)),
+            Acked => count_records(
                 self.records(ledger)
                     .filter(|entry| matches!(entry.send_outcome, SendOutcome::Acked(_))),
             ),
-            Waiting => with_fate(RecordStatus::Waiting),
-            Failed => with_fate(RecordStatus::Failed),
-            Lost => with_fate(RecordStatus::Lost),
-            Missing => with_fate(RecordStatus::Missing),
+            Waiting => with_status(RecordStatus::Waiting),
+            Failed => with_status(RecordStatus::Failed),
+            Lost => with_status(RecordStatus::Lost),
+            Missing => with_status(RecordStatus::Missing),
             InLog => slots(|slot| !slot.is_deleted),
             Deleted => slots(|slot| slot.is_deleted),
             Aborted => slots(|slot| slot.is_aborted),
             Duplicates => self.duplicates(ledger),
             LatencyMs => self.latency(ledger),
-            PartitionsUsed => plain(
-                self.placed(ledger)
+            PartitionsUsed => number_only(
+                self.appended_records(ledger)
                     .map(|(_, tp)| tp)
                     .collect::<BTreeSet<_>>()
                     .len(),
             ),
-            Largest => plain(sizes().max().unwrap_or(0)),
-            Smallest => plain(sizes().min().unwrap_or(0)),
-            Switches => plain(
-                self.placed(ledger)
-                    .zip(self.placed(ledger).skip(1))
+            Largest => number_only(sizes().max().unwrap_or(0)),
+            Smallest => number_only(sizes().min().unwrap_or(0)),
+            Switches => number_only(
+                self.appended_records(ledger)
+                    .zip(self.appended_records(ledger).skip(1))
                     .filter(|(a, b)| a.1 != b.1)
                     .count(),
             ),
             SplitKeys => self.split_keys(ledger),
 
-            Delivered => read(&|group| group.uses.keys().copied().collect()),
-            DeliveredAgain => read(&|group| {
+            Delivered => group_records(&|group| group.uses.keys().copied().collect()),
+            DeliveredAgain => group_records(&|group| {
                 group
                     .uses
                     .iter()
                     .flat_map(|(id, uses)| (1..uses.delivered).map(|_| *id))
                     .collect()
             }),
-            Processed => read(&|group| processed(ledger, group, true)),
-            ProcessedAgain => read(&|group| processed(ledger, group, false)),
-            OutOfOrder => read(&|group| overtaken(group, |_| Some(()))),
-            KeyOutOfOrder => read(&|group| overtaken(group, |id| ledger.records[id].key.clone())),
+            Processed => group_records(&|group| processed(ledger, group, true)),
+            ProcessedAgain => group_records(&|group| processed(ledger, group, false)),
+            OutOfOrder => group_records(&|group| overtaken(group, |_| Some(()))),
+            KeyOutOfOrder => {
+                group_records(&|group| overtaken(group, |id| ledger.records[id].key.clone()))
+            }
             Skipped | Lag => self.unread(stage),
             Idle => {
-                let members = stage
-                    .actors
-                    .iter()
-                    .filter(|actor| actor.group().is_some_and(|group| self.is(group)));
-                plain(
+                let members = stage.actors.iter().filter(|actor| {
+                    actor
+                        .group()
+                        .is_some_and(|group| self.matches_subject(group))
+                });
+                number_only(
                     members
                         .filter(|actor| {
                             actor.status.state == Process::Running
@@ -284,7 +305,7 @@ impl Figure {
                 let open = |group: &GroupProgress| {
                     group.unowned.values().map(|since| now - since).sum::<i32>()
                 };
-                plain(
+                number_only(
                     self.groups(ledger)
                         .map(|group| group.paused_ms + open(group))
                         .sum::<i32>(),
@@ -300,35 +321,35 @@ impl Figure {
             LogEnd => sum(|partition| partition.offsets.end.0),
             Segments => sum(|partition| partition.offsets.segments.len() as i64),
 
-            Done => plain(
+            Done => number_only(
                 stage
                     .actors
                     .iter()
-                    .filter(|actor| self.is(&actor.name))
+                    .filter(|actor| self.matches_subject(&actor.name))
                     .map(|actor| actor.status.done)
                     .sum::<i32>(),
             ),
-            Controller => plain(stage.controller().map_or(0, |id| id.0)),
+            Controller => number_only(stage.controller().map_or(0, |id| id.0)),
             QuorumEpoch => {
                 let brokers = stage
                     .hosts
                     .ids()
                     .filter_map(|id| stage.lab.world.broker(id));
-                plain(
+                number_only(
                     brokers
                         .map(|broker| broker.quorum().epoch().0)
                         .max()
                         .unwrap_or(0),
                 )
             }
-            Voters => plain(stage.voters().len()),
-            Revoked => counted("revoked"),
-            Requests => counted("requests"),
-            Failures => counted("failures"),
-            Errors => counted("errors"),
-            Events => counted("events"),
-            Violations => counted("violations"),
-            Refusals => counted("refusals"),
+            Voters => number_only(stage.voters().len()),
+            Revoked => counter_total("revoked"),
+            Requests => counter_total("requests"),
+            Failures => counter_total("failures"),
+            Errors => counter_total("errors"),
+            Events => counter_total("events"),
+            Violations => counter_total("violations"),
+            Refusals => counter_total("refusals"),
 
             Published => messages(Counter::Published),
             Republished => messages(Counter::Republished),
@@ -345,20 +366,24 @@ impl Figure {
             Rejected => messages(Counter::Rejected),
             DeadLettered => messages(Counter::DeadLettered),
             Discarded => messages(Counter::Discarded),
-            Ready => of_queues(&|queues| plain(queues.queue_count("ready", |name| self.is(name)))),
-            Unacked => {
-                of_queues(&|queues| plain(queues.queue_count("unacked", |name| self.is(name))))
+            Ready => of_queues(&|queues| {
+                number_only(queues.queue_count("ready", |name| self.matches_subject(name)))
+            }),
+            Unacked => of_queues(&|queues| {
+                number_only(queues.queue_count("unacked", |name| self.matches_subject(name)))
+            }),
+            DrainMs => {
+                of_queues(&|queues| number_only(queues.drain_ms(|name| self.matches_subject(name))))
             }
-            DrainMs => of_queues(&|queues| plain(queues.drain_ms(|name| self.is(name)))),
         }
     }
 
-    fn is(&self, name: &str) -> bool {
+    fn matches_subject(&self, name: &str) -> bool {
         self.subject.as_ref().is_none_or(|subject| subject == name)
     }
 
-    fn is_the(&self, kind: Kind, name: &str) -> bool {
-        self.kind.is_none_or(|own| own == kind) && self.is(name)
+    fn matches_subject_of_kind(&self, kind: Kind, name: &str) -> bool {
+        self.kind.is_none_or(|subject_kind| subject_kind == kind) && self.matches_subject(name)
     }
 
     /// True if the subject is this partition or its topic.
@@ -371,16 +396,17 @@ impl Figure {
                 .parse()
                 .ok()
         };
-        self.is_the(Kind::Topic, tp.topic.as_str())
+        self.matches_subject_of_kind(Kind::Topic, tp.topic.as_str())
             || (self.kind.is_none() && index() == Some(tp.partition.0))
     }
 
+    /// True if the subject is this record's topic, producer or partition.
     fn concerns(&self, entry: &Entry) -> bool {
-        self.is_the(Kind::Topic, entry.topic.as_str())
+        self.matches_subject_of_kind(Kind::Topic, entry.topic.as_str())
             || entry
                 .producer
                 .as_ref()
-                .is_some_and(|name| self.is_the(Kind::Client, name))
+                .is_some_and(|name| self.matches_subject_of_kind(Kind::Client, name))
             || entry
                 .place
                 .as_ref()
@@ -394,7 +420,7 @@ impl Figure {
             .filter(|entry| entry.producer.is_some() && self.concerns(entry))
     }
 
-    fn placed<'a>(
+    fn appended_records<'a>(
         &self,
         ledger: &'a Ledger,
     ) -> impl Iterator<Item = (&'a Entry, &'a TopicPartition)> {
@@ -413,7 +439,7 @@ impl Figure {
         ledger
             .groups
             .iter()
-            .filter(|(name, _)| self.is(name))
+            .filter(|(name, _)| self.matches_subject(name))
             .map(|(_, group)| group)
     }
 
@@ -439,57 +465,63 @@ impl Figure {
         let visible = self
             .slots(ledger)
             .filter(|(_, slot)| !slot.is_aborted && slot.open.is_none());
-        let again = visible.filter(|(place, slot)| {
+        let repeats = visible.filter(|(place, slot)| {
             !seen.insert((ledger.records[slot.record].original, place.tp.topic.clone()))
         });
-        in_slots(ledger, again)
+        count_slots(ledger, repeats)
     }
 
     fn latency(&self, ledger: &Ledger) -> Count {
-        let took = |entry: &Entry| {
+        let latency_of = |entry: &Entry| {
             if let SendOutcome::Acked(at) = entry.send_outcome {
                 Some(i64::from(at - entry.sent_at))
             } else {
                 None
             }
         };
-        let times: Vec<i64> = self.records(ledger).filter_map(took).collect();
-        plain(times.iter().sum::<i64>() / times.len().max(1) as i64)
+        let times: Vec<i64> = self.records(ledger).filter_map(latency_of).collect();
+        number_only(times.iter().sum::<i64>() / times.len().max(1) as i64)
     }
 
     fn split_keys(&self, ledger: &Ledger) -> Count {
-        let mut homes = BTreeMap::<_, BTreeSet<_>>::new();
-        for (entry, tp) in self.placed(ledger).filter(|(entry, _)| entry.key.is_some()) {
-            homes
+        let mut partitions_by_key = BTreeMap::<_, BTreeSet<_>>::new();
+        for (entry, tp) in self
+            .appended_records(ledger)
+            .filter(|(entry, _)| entry.key.is_some())
+        {
+            partitions_by_key
                 .entry((&entry.key, &tp.topic))
                 .or_default()
                 .insert(tp.partition);
         }
-        plain(
-            homes
+        number_only(
+            partitions_by_key
                 .values()
                 .filter(|partitions| partitions.len() > 1)
                 .count(),
         )
     }
 
-    /// `lag`: the readable records from a group's committed offset on. `skipped`: see `is_skipped`.
+    /// Counts `lag`, which is the readable records from a group's committed offset on, or
+    /// `skipped`, which `is_skipped` defines.
     fn unread(&self, stage: &Stage) -> Count {
         let ledger = &stage.lab.ledger;
-        let mut found = Vec::new();
+        let mut unread_slots = Vec::new();
         for (name, group) in &ledger.groups {
-            let read = ledger
+            let subscribed = ledger
                 .partitions
                 .iter()
                 .filter(|(tp, _)| group.topics.contains(&tp.topic));
-            for (tp, partition) in read.filter(|(tp, _)| self.is(name) || self.covers(tp)) {
+            for (tp, partition) in
+                subscribed.filter(|(tp, _)| self.matches_subject(name) || self.covers(tp))
+            {
                 let committed = group.committed.get(tp).copied().unwrap_or_default();
                 let slots = partition.slots.range(..partition.offsets.high_watermark);
                 let slots = slots.filter(|(offset, slot)| match self.measure {
                     Measure::Lag => **offset >= committed && !slot.is_deleted && !slot.is_aborted,
                     _ => is_skipped(stage, name, tp, **offset, slot),
                 });
-                found.extend(slots.map(|(offset, slot)| {
+                unread_slots.extend(slots.map(|(offset, slot)| {
                     (
                         RecordLocation {
                             tp: tp.clone(),
@@ -500,12 +532,12 @@ impl Figure {
                 }));
             }
         }
-        in_slots(ledger, found.into_iter())
+        count_slots(ledger, unread_slots.into_iter())
     }
 }
 
-/// True if a group has committed an offset behind a record that no member has processed or is about
-/// to.
+/// True if a group has committed an offset beyond a record that no member has processed or is about
+/// to process.
 pub fn is_skipped(
     stage: &Stage,
     name: &Name,
@@ -528,15 +560,16 @@ pub fn is_skipped(
             .any(|actor| actor.group() == Some(name) && actor.holds(slot.record))
 }
 
-/// Each time that a group processed a record for the first time, or not for the first time. Two
-/// copies of one original are the same record for whoever gets them.
-fn processed(ledger: &Ledger, group: &GroupProgress, first: bool) -> Vec<RecordId> {
+/// The records that a group has processed: each first time if `wants_first_time`, and otherwise
+/// each repetition. Two copies of one original count as the same record.
+fn processed(ledger: &Ledger, group: &GroupProgress, wants_first_time: bool) -> Vec<RecordId> {
     let mut seen = BTreeSet::new();
-    let each = group
+    let processings = group
         .uses
         .iter()
         .flat_map(|(id, uses)| (0..uses.processed).map(|_| *id));
-    each.filter(|id| seen.insert(ledger.records[*id].original) == first)
+    processings
+        .filter(|id| seen.insert(ledger.records[*id].original) == wants_first_time)
         .collect()
 }
 
@@ -559,25 +592,28 @@ fn overtaken<S: Ord>(
         .collect()
 }
 
-fn plain(value: impl TryInto<i64>) -> Count {
+fn number_only(value: impl TryInto<i64>) -> Count {
     Count {
         value: value.try_into().unwrap_or(i64::MAX),
         ..Count::default()
     }
 }
 
-fn numbered(messages: Vec<i32>) -> Count {
+fn count_messages(messages: Vec<i32>) -> Count {
     Count {
         numbers: ranges(messages.iter().copied().map(i64::from).collect()),
-        ..plain(messages.len())
+        ..number_only(messages.len())
     }
 }
 
-fn places<'a>(entries: impl Iterator<Item = &'a Entry>) -> Count {
+fn count_records<'a>(entries: impl Iterator<Item = &'a Entry>) -> Count {
     tally(entries.map(|entry| (entry.place.clone(), entry)))
 }
 
-fn in_slots<'a>(ledger: &Ledger, slots: impl Iterator<Item = (RecordLocation, &'a Slot)>) -> Count {
+fn count_slots<'a>(
+    ledger: &Ledger,
+    slots: impl Iterator<Item = (RecordLocation, &'a Slot)>,
+) -> Count {
     tally(slots.map(|(place, slot)| (Some(place), &ledger.records[slot.record])))
 }
 
@@ -590,9 +626,10 @@ fn tally<'a>(records: impl Iterator<Item = (Option<RecordLocation>, &'a Entry)>)
             partitions.entry(place.tp).or_default().push(place.offset.0);
         }
     }
+
     let texts: Vec<String> = partitions
         .into_iter()
-        .map(|(tp, offsets)| format!("{tp}: {}", listed(&ranges(offsets))))
+        .map(|(tp, offsets)| format!("{tp}: {}", format_ranges(&ranges(offsets))))
         .collect();
     Count {
         value: numbers.len() as i64,
@@ -601,8 +638,8 @@ fn tally<'a>(records: impl Iterator<Item = (Option<RecordLocation>, &'a Entry)>)
     }
 }
 
-/// The first and the last value of each range without a gap. One range more than `RANGES_MAX` says
-/// that there are more.
+/// The first and the last value of each run of consecutive values. If there are more than
+/// `RANGES_MAX` runs, one extra range is kept to show that.
 fn ranges(mut values: Vec<i64>) -> Vec<[i64; 2]> {
     values.sort_unstable();
     values.dedup();
@@ -613,8 +650,8 @@ fn ranges(mut values: Vec<i64>) -> Vec<[i64; 2]> {
         .collect()
 }
 
-/// `4–6, 9`
-fn listed(ranges: &[[i64; 2]]) -> String {
+/// Formats ranges like `4–6, 9`.
+fn format_ranges(ranges: &[[i64; 2]]) -> String {
     let texts = ranges.iter().enumerate().map(|range| match range {
         (RANGES_MAX.., _) => "…".to_owned(),
         (_, [first, last]) if first == last => first.to_string(),
@@ -649,12 +686,13 @@ impl TryFrom<String> for Check {
             ("<", i64::lt),
             (">", i64::gt),
         ];
+
         let comparisons = text.split(" and ").map(|part| {
-            let found = signs
+            let split = signs
                 .iter()
                 .find_map(|(sign, compare)| Some((part.split_once(sign)?, *compare)));
             let ((left, right), compare) =
-                found.ok_or_else(|| format!("`{part}` is not a comparison such as `lost > 0`"))?;
+                split.ok_or_else(|| format!("`{part}` is not a comparison such as `lost > 0`"))?;
             let number = right.trim().parse().map(Operand::Number);
             let right = number.or_else(|_| Figure::parse(right.trim()).map(Operand::Figure))?;
             Ok((Figure::parse(left.trim())?, compare, right))

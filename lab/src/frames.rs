@@ -1,4 +1,4 @@
-//! Looks into frames and batches: which records they carry, and which error.
+//! Decodes Kafka's frames and batches to find out which records and which error they carry.
 
 use std::str::FromStr;
 
@@ -11,7 +11,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_request, decod
 
 use crate::fact::{Frame, FramePurpose, RecordId, RecordLocation};
 
-/// Each record of the Lab's producers has its number in the ledger in this header.
+/// The header in which each record of the Lab's producers carries its id in the ledger.
 const ID_HEADER: &str = "lab.record";
 
 pub fn id_header(id: RecordId) -> RecordHeader {
@@ -37,23 +37,25 @@ fn header<T: FromStr>(record: &Record, wanted: &str) -> Option<T> {
     str::from_utf8(value.as_ref()?).ok()?.parse().ok()
 }
 
-/// The Lab's records in some runs of batches.
-pub fn ids_in<'a>(runs: impl Iterator<Item = &'a Bytes>) -> Vec<RecordId> {
-    let each = runs.flat_map(|run| {
-        batches(run)
+/// The ids of the Lab's records in these buffers, each of which holds consecutive batches.
+pub fn ids_in<'a>(buffers: impl Iterator<Item = &'a Bytes>) -> Vec<RecordId> {
+    let all_batches = buffers.flat_map(|buffer| {
+        batches(buffer)
             .map_while(Result::ok)
-            .map(|(_, range)| run.slice(range))
+            .map(|(_, range)| buffer.slice(range))
     });
-    each.flat_map(|batch| decode_records(&batch).unwrap_or_default())
+    all_batches
+        .flat_map(|batch| decode_records(&batch).unwrap_or_default())
         .filter_map(|record| id_of(&record))
         .collect()
 }
 
-/// A frame without its length.
+/// A frame without its length prefix.
 pub fn body(frame: &Bytes) -> Bytes {
     frame.slice(frame.len().min(4)..)
 }
 
+/// The ids of the records in a Produce request.
 pub fn produced(request: &Request) -> Vec<RecordId> {
     let Request::Produce(body) = request else {
         return Vec::new();
@@ -82,7 +84,7 @@ pub fn committing_group(frame: &Frame) -> Option<String> {
 
 /// The batches in a response.
 pub fn fetched(response: &Response) -> Vec<&Bytes> {
-    let runs: Vec<&Bytes> = match response {
+    let buffers: Vec<&Bytes> = match response {
         Response::Fetch(body) => body
             .responses
             .iter()
@@ -97,12 +99,15 @@ pub fn fetched(response: &Response) -> Vec<&Bytes> {
             .collect(),
         _ => Vec::new(),
     };
-    runs.into_iter().filter(|run| !run.is_empty()).collect()
+    buffers
+        .into_iter()
+        .filter(|buffer| !buffer.is_empty())
+        .collect()
 }
 
 /// Kafka's name of the first error in a response about records, a group or a transaction.
 pub fn error_in(response: &Response) -> Option<String> {
-    macro_rules! each {
+    macro_rules! first_partition_error {
         ($topics:expr, $partitions:ident) => {
             $topics
                 .iter()
@@ -112,11 +117,11 @@ pub fn error_in(response: &Response) -> Option<String> {
         };
     }
     let code = match response {
-        Response::Produce(body) => each!(body.responses, partition_responses),
-        Response::Fetch(body) => each!(body.responses, partitions),
-        Response::OffsetCommit(body) => each!(body.topics, partitions),
-        Response::TxnOffsetCommit(body) => each!(body.topics, partitions),
-        Response::AlterPartition(body) => each!(body.topics, partitions),
+        Response::Produce(body) => first_partition_error!(body.responses, partition_responses),
+        Response::Fetch(body) => first_partition_error!(body.responses, partitions),
+        Response::OffsetCommit(body) => first_partition_error!(body.topics, partitions),
+        Response::TxnOffsetCommit(body) => first_partition_error!(body.topics, partitions),
+        Response::AlterPartition(body) => first_partition_error!(body.topics, partitions),
         Response::Heartbeat(body) => body.error_code,
         Response::JoinGroup(body) => body.error_code,
         Response::SyncGroup(body) => body.error_code,
@@ -169,13 +174,13 @@ pub fn fields(frame: &Frame) -> String {
             decode_response(frame.api, frame.version, bytes).map(|(_, body)| format!("{body:#?}"))
         }
     };
-    text.map_or_else(|error| error.to_string(), |text| plain(&text))
+    text.map_or_else(|error| error.to_string(), |text| simplify_debug(&text))
 }
 
 /// Takes Rust's brackets out of a pretty `Debug` text, and names error codes.
-fn plain(debug: &str) -> String {
+fn simplify_debug(debug: &str) -> String {
     let mut text = String::new();
-    let mut is_optional = false;
+    let mut follows_some = false;
     // The first two lines have the API's name.
     for line in debug.lines().skip(2) {
         let depth = (line.len() - line.trim_start().len()) / 4;
@@ -183,10 +188,12 @@ fn plain(debug: &str) -> String {
         if matches!(line, "}" | "]" | ")") {
             continue;
         }
-        if !is_optional {
+        if !follows_some {
             text += &format!("\n{}", "  ".repeat(depth.saturating_sub(2)));
         }
-        is_optional = line.ends_with("Some(");
+        follows_some = line.ends_with("Some(");
+
+        // Show bytes as `(bytes)`, and `None` as `null`.
         let line = line.trim_end_matches("Some(").trim_end_matches(['{', '[']);
         text += &match line
             .find("b\"")
@@ -195,6 +202,7 @@ fn plain(debug: &str) -> String {
             Some(at) if line.len() > at + 3 => format!("{}(bytes)", &line[..at]),
             _ => line.replace(": None", ": null"),
         };
+
         let code = line
             .strip_prefix("error_code: ")
             .and_then(|code| code.parse().ok());

@@ -1,6 +1,6 @@
-//! Clients outside the world: those of the page's other views. A request that changes something is
-//! a command of the script. A request that only reads is answered by a copy of the world, so that
-//! looking changes nothing.
+//! The clients of the page's other views, which are not part of the simulation. A request that
+//! changes something becomes a command of the script. A request that only reads is answered by a
+//! copy of the world, so that it does not change the run.
 
 use std::collections::BTreeMap;
 
@@ -18,15 +18,15 @@ use crate::frames::body;
 use crate::observed::ObservedWorld;
 
 pub const GUEST: &str = "page";
-/// How far the copy runs for a request that waits for something.
+/// How long the copy of the world runs to get a response.
 const PEEK_MAX: Duration = Duration::from_millis(50);
-/// A timestamp this close to the browser's clock was set by the producer, not by a person, in ms.
+/// A timestamp within this many ms of the browser's clock was set by the producer, not by a person.
 const RECENT_MS: u64 = 120_000;
 
 /// The connections of the page's own clients.
 #[derive(Clone, Default)]
 pub struct Guests {
-    /// The world's connection for each number of the page.
+    /// The world's connections, by the page's numbers for them.
     conns: BTreeMap<u32, ClientConn>,
     /// What has arrived in this tick; `None` for the end of a connection.
     pub arrived: Vec<(u32, Option<Bytes>)>,
@@ -73,7 +73,8 @@ pub fn classify(frame: &Bytes) -> Value {
     })
 }
 
-/// The topics that a request creates if they are missing. `None` if it changes anything else.
+/// The topics that must exist for a request to be read-only, because it would create them. `None`
+/// if it changes anything else.
 fn reads_if_exist(request: &Request) -> Option<Vec<&str>> {
     use Request::*;
     let name = format!("{:?}", request.key());
@@ -134,12 +135,14 @@ pub fn peek(world: &World, broker: BrokerId, frame: Bytes) -> Option<Bytes> {
             storage_max: Duration::ZERO,
         },
     );
+
     let conn = world.connect(broker);
     world.send(conn, without_waiting(&frame).unwrap_or(frame));
+
     let until = world.now() + PEEK_MAX;
     while world.step(until) {
-        if let Some(ToClient::Bytes(on, bytes)) = world.pop_inbox()
-            && on == conn
+        if let Some(ToClient::Bytes(response_conn, bytes)) = world.pop_inbox()
+            && response_conn == conn
         {
             return Some(bytes);
         }
@@ -147,7 +150,8 @@ pub fn peek(world: &World, broker: BrokerId, frame: Bytes) -> Option<Bytes> {
     None
 }
 
-/// A Fetch that neither waits for records nor opens a session, because the copy has no future.
+/// Rewrites a Fetch so that it neither waits for records nor opens a session, because the copy of
+/// the world is thrown away.
 fn without_waiting(frame: &Bytes) -> Option<Bytes> {
     let request = decode_request(body(frame)).ok()?;
     let Request::Fetch(fetch) = request.body else {

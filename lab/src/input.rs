@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// A mistake in a script, a lesson or a call. Nothing of the input was done.
+/// A mistake in a script, a lesson or a call. No part of that input has taken effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct InputError {
     /// The path to the mistake, such as `steps[1].commands[0].broker`. Empty for the input as a
@@ -39,7 +39,7 @@ impl InputError {
         }
     }
 
-    /// The same mistake, seen from the input that has this one at `outer`.
+    /// Prepends `outer` to the path of the mistake.
     pub(crate) fn within(self, outer: &str) -> Self {
         let dot = if self.place.is_empty() { "" } else { "." };
         Self {
@@ -120,7 +120,7 @@ impl<const MIN: i32, const MAX: i32> Default for Whole<MIN, MAX> {
     }
 }
 
-/// A default for serde.
+/// Returns `VALUE`, for use as a field's default in serde.
 pub fn whole<const VALUE: i32, const MIN: i32, const MAX: i32>() -> Whole<MIN, MAX> {
     Whole(VALUE)
 }

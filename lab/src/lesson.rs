@@ -1,5 +1,6 @@
-//! A lesson: steps with commands, played once for each setting of one knob. The cluster answers the
-//! lesson's question. `docs/dev/lessons.md` has the format.
+//! A lesson is a list of steps with commands. It is played once for each value of one setting, and
+//! each such run shows which answer to the lesson's question is right. `docs/dev/lessons.md` has
+//! the format.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -14,12 +15,12 @@ use crate::input::{InputError, InputResult, Whole, parse, read, read_versioned, 
 use crate::run::Run;
 use crate::script::Script;
 
-/// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of
-/// them. For the later ones see `Feature`; a `comparison` needs version 4, and its `settings` and a
-/// run's `advice` need 5.
+/// The newest version of the lesson format. Version 1 has no `layers`, and the page shows such a
+/// lesson with all layers. A `comparison` needs version 4, and its `settings` and a run's `advice`
+/// need version 5. `Feature` says which version each kind of command needs.
 const VERSION: u64 = 6;
 
-/// A text by language.
+/// A text in one or more languages, by language code.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "BTreeMap<String, String>")]
 struct Text(BTreeMap<String, String>);
@@ -116,6 +117,7 @@ struct Answer {
     check: Check,
 }
 
+/// One run of the lesson: its setting, and the answer that it is expected to give.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Setting {
@@ -138,7 +140,7 @@ struct Goal {
     check: Check,
 }
 
-/// A row of the comparison. A run's cell has the one finding whose check holds at its end.
+/// A row of the comparison. A run's cell shows the one finding whose check holds at the run's end.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Aspect {
@@ -182,6 +184,7 @@ impl Lesson {
             version: json["version"].as_u64().unwrap_or(0),
             ..read_versioned(&json, VERSION)?
         };
+
         let has_layers =
             lesson.layers.is_some() || lesson.steps.iter().any(|step| step.layers.is_some());
         require(
@@ -194,44 +197,47 @@ impl Lesson {
             "version",
             "must be 4 in a lesson with a `comparison`",
         )?;
-        // serde would take a list of values for an object, but the page does not.
+
+        // serde would accept an array in place of an object, but the page does not.
         let are_objects =
             |list: &Value| list.as_array().into_iter().flatten().all(Value::is_object);
         for list in ["steps", "answers", "runs", "goals", "comparison"] {
             require(are_objects(&json[list]), list, "must be objects")?;
         }
         for (index, aspect) in lesson.comparison.iter().enumerate() {
-            let is_fit = are_objects(&json["comparison"][index]["findings"])
+            let has_valid_findings = are_objects(&json["comparison"][index]["findings"])
                 && (1..=6).contains(&aspect.findings.len());
             require(
-                is_fit,
+                has_valid_findings,
                 &format!("comparison[{index}].findings"),
                 "must be 1 to 6 objects",
             )?;
-            let has_all = aspect
+            let has_text_per_run = aspect
                 .settings
                 .as_ref()
                 .is_none_or(|texts| texts.len() == lesson.runs.len());
             require(
-                has_all,
+                has_text_per_run,
                 &format!("comparison[{index}].settings"),
                 "needs one text for each run",
             )?;
         }
-        let explains = lesson.runs.iter().any(|run| run.advice.is_some())
+
+        let needs_version_5 = lesson.runs.iter().any(|run| run.advice.is_some())
             || lesson
                 .comparison
                 .iter()
                 .any(|aspect| aspect.settings.is_some());
         require(
-            lesson.version >= 5 || !explains,
+            lesson.version >= 5 || !needs_version_5,
             "version",
             "must be 5 in a lesson with `advice` or `settings`",
         )?;
+
         let steps = lesson.steps.len();
         let answers = lesson.answers.len();
         let runs = lesson.runs.len();
-        for (place, count, min, max) in [
+        for (json_path, count, min, max) in [
             ("steps", steps, 2, 12),
             ("answers", answers, 2, 5),
             ("runs", runs, 1, 4),
@@ -240,25 +246,31 @@ impl Lesson {
         ] {
             require(
                 (min..=max).contains(&count),
-                place,
+                json_path,
                 format!("must be {min} to {max}, not {count}"),
             )?;
         }
-        let ms: i32 = lesson.steps.iter().map(|step| step.ms.0).sum();
+
+        let total_ms: i32 = lesson.steps.iter().map(|step| step.ms.0).sum();
         require(
-            ms < TIME_MAX,
+            total_ms < TIME_MAX,
             "steps",
             format!("must take less than {TIME_MAX} ms together"),
         )?;
-        let below = |place: String, index, count: usize| {
-            require(index < count, &place, format!("must be 0 to {}", count - 1))
+
+        let require_index = |json_path: String, index, count: usize| {
+            require(
+                index < count,
+                &json_path,
+                format!("must be 0 to {}", count - 1),
+            )
         };
         for (index, run) in lesson.runs.iter().enumerate() {
-            below(format!("runs[{index}].answer"), run.answer, answers)?;
+            require_index(format!("runs[{index}].answer"), run.answer, answers)?;
         }
         for (index, goal) in lesson.goals.iter().enumerate() {
-            below(format!("goals[{index}].run"), goal.run, runs)?;
-            below(format!("goals[{index}].step"), goal.step, steps)?;
+            require_index(format!("goals[{index}].run"), goal.run, runs)?;
+            require_index(format!("goals[{index}].step"), goal.step, steps)?;
         }
         Ok(lesson)
     }
@@ -277,37 +289,47 @@ impl Lesson {
             .iter()
             .enumerate()
             .map(|(index, goal)| (format!("goals[{index}].check"), &goal.check));
-        let checked = answers
+        let checked_figures = answers
             .chain(goals)
             .chain(
                 self.findings()
-                    .map(|(place, finding)| (place + ".check", &finding.check)),
+                    .map(|(json_path, finding)| (json_path + ".check", &finding.check)),
             )
-            .flat_map(|(place, check)| check.figures().map(move |figure| (place.clone(), figure)));
-        let mut unknown: Vec<_> = checked
+            .flat_map(|(json_path, check)| {
+                check
+                    .figures()
+                    .map(move |figure| (json_path.clone(), figure))
+            });
+
+        // Each figure stays in this list until a run has its subject.
+        let mut without_subject: Vec<_> = checked_figures
             .chain(
                 named
                     .iter()
-                    .map(|(place, _, figure)| (place.clone(), figure)),
+                    .map(|(json_path, _, figure)| (json_path.clone(), figure)),
             )
             .collect();
-        unknown
-            .iter()
-            .try_for_each(|(place, figure)| self.allows(figure.feature(), place))?;
+        without_subject.iter().try_for_each(|(json_path, figure)| {
+            self.require_version_for(figure.feature(), json_path)
+        })?;
+
         let mut outcomes = Vec::new();
         for index in 0..self.runs.len() {
             let (run, goals) = self.play_run(index)?;
-            unknown.retain(|(_, figure)| !figure.has_subject(&run.stage));
+            without_subject.retain(|(_, figure)| !figure.has_subject(&run.stage));
             outcomes.push(Outcome {
                 script: run.script.json(),
                 digest: run.digest(),
-                answers: holding(&run, self.answers.iter().map(|answer| &answer.check)),
+                answers: indexes_that_hold(&run, self.answers.iter().map(|answer| &answer.check)),
                 goals,
                 findings: self
                     .comparison
                     .iter()
                     .map(|aspect| {
-                        holding(&run, aspect.findings.iter().map(|finding| &finding.check))
+                        indexes_that_hold(
+                            &run,
+                            aspect.findings.iter().map(|finding| &finding.check),
+                        )
                     })
                     .collect(),
                 figures: named
@@ -316,23 +338,24 @@ impl Lesson {
                     .collect(),
             });
         }
-        match unknown.first() {
+
+        match without_subject.first() {
             Some((
-                place,
+                json_path,
                 Figure {
                     subject: Some(subject),
                     ..
                 },
             )) => Err(InputError::new(
-                place,
+                json_path,
                 format!("no run has a `{subject}` that this figure could count"),
             )),
             _ => Ok(outcomes),
         }
     }
 
-    /// Fails unless each run has given the answer that the file says and one finding for each row
-    /// of the comparison, and each goal is met where the file says.
+    /// Fails unless each run has given the answer that the file expects and exactly one finding for
+    /// each row of the comparison, and each goal is met in the run and step that the file names.
     pub fn confirm(&self, outcomes: &[Outcome]) -> InputResult<()> {
         for (index, (run, outcome)) in self.runs.iter().zip(outcomes).enumerate() {
             let what = match &outcome.answers[..] {
@@ -345,18 +368,19 @@ impl Lesson {
                 &format!("runs[{index}].answer"),
                 what,
             )?;
-            for (row, found) in outcome.findings.iter().enumerate() {
+            for (row, holding) in outcome.findings.iter().enumerate() {
                 let what = format!(
                     "exactly one check must hold at the end of `runs[{index}]`, not {}",
-                    found.len()
+                    holding.len()
                 );
                 require(
-                    found.len() == 1,
+                    holding.len() == 1,
                     &format!("comparison[{row}].findings"),
                     what,
                 )?;
             }
         }
+
         self.goals.iter().enumerate().try_for_each(|(index, goal)| {
             let is_met = outcomes[goal.run].goals[goal.step].contains(&index);
             require(
@@ -367,17 +391,17 @@ impl Lesson {
         })
     }
 
-    fn allows(&self, feature: Feature, place: &str) -> InputResult<()> {
+    fn require_version_for(&self, feature: Feature, json_path: &str) -> InputResult<()> {
         let name = feature.name();
         let version = feature.lesson_version();
         require(
             self.version >= version,
-            place,
+            json_path,
             format!("is about {name}, so the lesson's `version` must be {version}"),
         )
     }
 
-    /// Each with its place in the file.
+    /// All findings of the comparison, each with its path in the file.
     fn findings(&self) -> impl Iterator<Item = (String, &Finding)> {
         self.comparison
             .iter()
@@ -401,6 +425,7 @@ impl Lesson {
         let cluster = cluster.map_err(|error| error.within("cluster"))?;
         let timed = commands.iter().map(|(_, timed, _)| timed.clone()).collect();
         let mut run = Run::start(Script::new(self.seed, cluster, timed, 0)?)?;
+
         let mut goals = Vec::new();
         for (number, step) in self.steps.iter().enumerate() {
             run.seek(run.now() + step.ms.0);
@@ -409,38 +434,46 @@ impl Lesson {
                 &format!("steps[{number}]"),
                 "has more records or messages than a run can keep",
             )?;
-            goals.push(holding(&run, self.goals.iter().map(|goal| &goal.check)));
+            goals.push(indexes_that_hold(
+                &run,
+                self.goals.iter().map(|goal| &goal.check),
+            ));
         }
-        let mut needed = commands.iter().filter(|(_, _, may_fail)| !may_fail);
-        needed
-            .find_map(|(place, timed, _)| Some(InputError::refused(place, run.refusal(0, timed)?)))
+
+        let mut must_succeed = commands.iter().filter(|(_, _, may_fail)| !may_fail);
+        must_succeed
+            .find_map(|(json_path, timed, _)| {
+                Some(InputError::refused(json_path, run.refusal(0, timed)?))
+            })
             .map_or(Ok((run, goals)), Err)
     }
 
-    /// The commands of a run, each with its place in the file, and whether the cluster may refuse
+    /// The commands of a run, each with its path in the file, and whether the cluster may refuse
     /// it.
     fn commands(&self, run: usize) -> InputResult<Vec<(String, Rc<Timed>, bool)>> {
         let mut commands = Vec::new();
-        let mut begin = 1;
+        let mut step_start = 1;
         for (number, step) in self.steps.iter().enumerate() {
             for (index, json) in step.commands.iter().enumerate() {
-                let place = format!("steps[{number}].commands[{index}]");
-                let found = self
-                    .command(json, run, begin, step.ms.0)
-                    .map_err(|error| error.within(&place))?;
-                commands.extend(found.map(|(timed, may_fail)| (place, Rc::new(timed), may_fail)));
+                let json_path = format!("steps[{number}].commands[{index}]");
+                let parsed = self
+                    .command(json, run, step_start, step.ms.0)
+                    .map_err(|error| error.within(&json_path))?;
+                commands
+                    .extend(parsed.map(|(timed, may_fail)| (json_path, Rc::new(timed), may_fail)));
             }
-            begin += step.ms.0;
+            step_start += step.ms.0;
         }
         Ok(commands)
     }
 
-    /// `None` for a command of other runs.
+    /// Reads a command, and whether it may fail. Returns `None` if the command is only for other
+    /// runs.
     fn command(
         &self,
         json: &Value,
         run: usize,
-        begin: i32,
+        step_start: i32,
         step_ms: i32,
     ) -> InputResult<Option<(Timed, bool)>> {
         let mut json = self.for_run(json, run)?;
@@ -457,10 +490,11 @@ impl Lesson {
             "only",
             "names a run that the lesson does not have",
         )?;
-        let timed = Timed::read(&json, begin)?;
-        self.allows(timed.command.feature(), "do")?;
+
+        let timed = Timed::read(&json, step_start)?;
+        self.require_version_for(timed.command.feature(), "do")?;
         require(
-            timed.at < begin + step_ms,
+            timed.at < step_start + step_ms,
             "at",
             format!("must be below the step's {step_ms} ms"),
         )?;
@@ -494,8 +528,8 @@ impl Lesson {
             .collect()
     }
 
-    /// The figures in `figures`, and as `{lost}`, `{#lost}` or `{@lost}` in verdicts and findings:
-    /// place, name, figure.
+    /// The figures that are listed in `figures`, or quoted as `{lost}`, `{#lost}` or `{@lost}` in
+    /// verdicts and findings. Each comes with its path in the file and its name.
     fn named_figures(&self) -> InputResult<Vec<(String, &str, Figure)>> {
         let listed = self
             .figures
@@ -509,26 +543,27 @@ impl Lesson {
             .map(|(index, run)| (format!("runs[{index}].verdict"), &run.verdict));
         let findings = self
             .findings()
-            .map(|(place, finding)| (place + ".text", &finding.text));
-        let quoted = verdicts.chain(findings).flat_map(|(place, text)| {
+            .map(|(json_path, finding)| (json_path + ".text", &finding.text));
+        let quoted = verdicts.chain(findings).flat_map(|(json_path, text)| {
             let names = text
                 .0
                 .values()
                 .flat_map(|text| text.split('{').skip(1))
                 .filter_map(|rest| rest.split_once('}'));
-            names.map(move |(name, _)| (place.clone(), name.trim_start_matches(['@', '#'])))
+            names.map(move |(name, _)| (json_path.clone(), name.trim_start_matches(['@', '#'])))
         });
+
         let parsed = listed
             .chain(quoted)
-            .map(|(place, name)| match Figure::parse(name) {
-                Ok(figure) => Ok((place, name, figure)),
-                Err(what) => Err(InputError::new(place, what)),
+            .map(|(json_path, name)| match Figure::parse(name) {
+                Ok(figure) => Ok((json_path, name, figure)),
+                Err(what) => Err(InputError::new(json_path, what)),
             });
         parsed.collect()
     }
 }
 
-fn holding<'a>(run: &Run, checks: impl Iterator<Item = &'a Check>) -> Vec<usize> {
+fn indexes_that_hold<'a>(run: &Run, checks: impl Iterator<Item = &'a Check>) -> Vec<usize> {
     checks
         .enumerate()
         .filter(|(_, check)| check.holds(&run.stage))

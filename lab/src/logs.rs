@@ -19,7 +19,7 @@ use crate::frames::{id_of, source_of_dead_letter};
 use crate::ledger::{Entry, Ledger, Partition, Progress, SendOutcome, Slot};
 use crate::recorder::Recorder;
 
-/// Looks at the replicas of a broker that has had a turn.
+/// Updates the ledger from the replicas of a broker that has handled an input.
 pub fn look_at(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut Recorder) {
     let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
         return;
@@ -30,7 +30,7 @@ pub fn look_at(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut 
             continue;
         };
         let segments = log.segments().iter().map(|segment| segment.base).collect();
-        let now = Progress {
+        let progress = Progress {
             start: status.log_start,
             high_watermark: status.high_watermark,
             end: status.log_end,
@@ -42,7 +42,7 @@ pub fn look_at(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut 
                 .is_none_or(|(_, epoch)| epoch <= status.leader_epoch)
         {
             let source = Some((log.id(), status.leader_epoch));
-            let is_new = std::mem::replace(&mut partition.source, source) != source;
+            let is_new_leader = std::mem::replace(&mut partition.source, source) != source;
             let records = &mut ledger.records;
             Leader {
                 id,
@@ -53,9 +53,9 @@ pub fn look_at(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut 
                 records,
                 recorder,
             }
-            .follow(is_new, now.clone());
+            .follow(is_new_leader, progress.clone());
         }
-        partition.progress.insert(id, now);
+        partition.progress.insert(id, progress);
     }
 }
 
@@ -87,57 +87,67 @@ struct Leader<'a> {
 }
 
 impl Leader<'_> {
-    fn follow(mut self, is_new: bool, now: Progress) {
-        let before = std::mem::replace(&mut self.partition.offsets, now.clone());
-        let agreed = if is_new {
-            self.drop_diverging(&now)
+    /// Brings the ledger's partition up to the leader's log, and records what has changed.
+    fn follow(mut self, is_new_leader: bool, progress: Progress) {
+        let before = std::mem::replace(&mut self.partition.offsets, progress.clone());
+        let agreed_end = if is_new_leader {
+            self.drop_diverging(&progress)
         } else {
             before.end
         };
+
         for (header, batch) in each_batch(&read(
             self.log,
             self.storage,
-            agreed.max(now.start),
-            now.end,
+            agreed_end.max(progress.start),
+            progress.end,
         )) {
             self.append(&header, &batch);
         }
-        if std::mem::take(&mut self.partition.is_compacted) || is_new || now.start != before.start {
-            self.mark_deleted(&now);
+
+        if std::mem::take(&mut self.partition.is_compacted)
+            || is_new_leader
+            || progress.start != before.start
+        {
+            self.mark_deleted(&progress);
         }
-        if now.high_watermark > before.high_watermark {
-            let passed = self
+
+        if progress.high_watermark > before.high_watermark {
+            let committed = self
                 .partition
                 .slots
-                .range(before.high_watermark..now.high_watermark);
-            let passed = passed.map(|(_, slot)| slot.record).collect();
+                .range(before.high_watermark..progress.high_watermark);
+            let committed = committed.map(|(_, slot)| slot.record).collect();
             self.note(
-                passed,
+                committed,
                 FactKind::Committed {
-                    place: self.place(now.high_watermark),
+                    place: self.place(progress.high_watermark),
                 },
             );
         }
     }
 
-    /// Removes the records that a new leader does not have. Returns the offset behind the last one
+    /// Removes the records that a new leader does not have. Returns the offset after the last one
     /// that stays.
-    fn drop_diverging(&mut self, now: &Progress) -> Offset {
+    fn drop_diverging(&mut self, progress: &Progress) -> Offset {
         let slots = &mut self.partition.slots;
         let differs = |offset: Offset, slot: &Slot| {
-            offset >= now.end || (!slot.is_deleted && self.log.epoch_at(offset) != Some(slot.epoch))
+            offset >= progress.end
+                || (!slot.is_deleted && self.log.epoch_at(offset) != Some(slot.epoch))
         };
         if let Some((&first, _)) = slots
-            .range(now.start..)
+            .range(progress.start..)
             .find(|(offset, slot)| differs(**offset, slot))
         {
-            let gone: Vec<RecordId> = slots
+            let truncated: Vec<RecordId> = slots
                 .split_off(&first)
                 .into_values()
                 .map(|slot| slot.record)
                 .collect();
-            gone.iter().for_each(|id| self.records[*id].copies -= 1);
-            let lost = gone
+            truncated
+                .iter()
+                .for_each(|id| self.records[*id].copies -= 1);
+            let lost = truncated
                 .iter()
                 .map(|id| &self.records[*id])
                 .filter(|entry| entry.copies == 0);
@@ -145,7 +155,7 @@ impl Leader<'_> {
                 .filter(|entry| matches!(entry.send_outcome, SendOutcome::Acked(_)))
                 .count();
             self.note(
-                gone,
+                truncated,
                 FactKind::Lost {
                     place: self.place(first),
                     acked,
@@ -155,34 +165,32 @@ impl Leader<'_> {
         self.partition
             .slots
             .last_key_value()
-            .map_or(now.start, |(offset, _)| offset.plus(1))
+            .map_or(progress.start, |(offset, _)| offset.plus(1))
     }
 
     fn append(&mut self, header: &BatchHeader, batch: &Bytes) {
-        let open = header.producer_id.filter(|_| header.is_transactional());
+        let transactional_producer = header.producer_id.filter(|_| header.is_transactional());
         if header.is_control() {
             let is_aborted = TxnMarker::read(header, batch).is_some_and(|marker| !marker.commit);
-            for slot in self
-                .partition
-                .slots
-                .values_mut()
-                .filter(|slot| open.is_some() && slot.open == open)
-            {
+            for slot in self.partition.slots.values_mut().filter(|slot| {
+                transactional_producer.is_some() && slot.open == transactional_producer
+            }) {
                 slot.open = None;
                 slot.is_aborted = is_aborted;
             }
             return;
         }
+
         let mut appended = Vec::new();
         for record in decode_records(batch).unwrap_or_default() {
-            let id =
-                known_id(self.records, self.tp, &record).unwrap_or_else(|| self.enter(&record));
+            let id = known_id(self.records, self.tp, &record)
+                .unwrap_or_else(|| self.add_foreign_record(&record));
             self.records[id].copies += 1;
             self.records[id].place = Some(self.place(record.offset));
             let slot = Slot {
                 record: id,
                 epoch: header.partition_leader_epoch,
-                open,
+                open: transactional_producer,
                 is_aborted: false,
                 is_deleted: false,
             };
@@ -197,8 +205,8 @@ impl Leader<'_> {
         );
     }
 
-    /// Enters a record that no producer of the Lab has sent.
-    fn enter(&mut self, record: &Record) -> RecordId {
+    /// Adds a ledger entry for a record that no producer of the Lab has sent.
+    fn add_foreign_record(&mut self, record: &Record) -> RecordId {
         let id = self.records.len();
         let source = source_of_dead_letter(record);
         let original = source.and_then(|source| {
@@ -226,13 +234,14 @@ impl Leader<'_> {
         id
     }
 
-    fn mark_deleted(&mut self, now: &Progress) {
-        let bytes = read(self.log, self.storage, now.start, now.end);
+    /// Marks the records that retention or compaction has removed.
+    fn mark_deleted(&mut self, progress: &Progress) {
+        let bytes = read(self.log, self.storage, progress.start, progress.end);
         let records =
             each_batch(&bytes).flat_map(|(_, batch)| decode_records(&batch).unwrap_or_default());
         let kept: BTreeSet<Offset> = records.map(|record| record.offset).collect();
         for (offset, slot) in &mut self.partition.slots {
-            slot.is_deleted = *offset < now.start || !kept.contains(offset);
+            slot.is_deleted = *offset < progress.start || !kept.contains(offset);
         }
     }
 

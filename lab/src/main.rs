@@ -11,7 +11,7 @@ use std::time::Instant;
 use serde_json::{Value, json};
 use tabmq_lab::{Lesson, Run};
 
-type Done<T = ()> = Result<T, Box<dyn std::error::Error>>;
+type MainResult<T = ()> = Result<T, Box<dyn std::error::Error>>;
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -26,9 +26,11 @@ fn main() -> ExitCode {
     ExitCode::FAILURE
 }
 
-fn play(file: &str, calls: &[String]) -> Done {
+fn play(file: &str, calls: &[String]) -> MainResult {
     let text = std::fs::read_to_string(file)?;
     let json: Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))?;
+
+    // A lesson has `steps`. Any other file is the script of a run.
     let Some(steps) = json["steps"].as_array() else {
         let digest = replay(&json, calls)?;
         return match json["digest"].as_str().filter(|saved| *saved != digest) {
@@ -39,6 +41,7 @@ fn play(file: &str, calls: &[String]) -> Done {
             None => Ok(()),
         };
     };
+
     let lesson = Lesson::read(&text)?;
     let outcomes = lesson.play()?;
     for (index, outcome) in outcomes.iter().enumerate() {
@@ -59,15 +62,16 @@ fn play(file: &str, calls: &[String]) -> Done {
     Ok(lesson.confirm(&outcomes)?)
 }
 
-/// Returns the digest.
-fn replay(script: &Value, calls: &[String]) -> Done<String> {
-    let begun = Instant::now();
+/// Plays a script, prints the results, and returns the digest.
+fn replay(script: &Value, calls: &[String]) -> MainResult<String> {
+    let started_at = Instant::now();
     let mut run = Run::open(script)?;
     let digest = run.digest();
     let events = run.events();
-    let seconds = begun.elapsed().as_secs_f64();
+    let seconds = started_at.elapsed().as_secs_f64();
+
     if calls.is_empty() {
-        tell(&mut run)?;
+        print_story_and_ledger(&mut run)?;
     }
     for call in calls {
         println!("{}", run.call(&serde_json::from_str(call)?)?);
@@ -79,23 +83,26 @@ fn replay(script: &Value, calls: &[String]) -> Done<String> {
     Ok(digest)
 }
 
-fn tell(run: &mut Run) -> Done {
-    for fact in each(&run.call(&json!({ "story": { "last": 400 } }))?) {
+fn print_story_and_ledger(run: &mut Run) -> MainResult {
+    for fact in items(&run.call(&json!({ "story": { "last": 400 } }))?) {
         let fields = fact.as_object().into_iter().flatten();
-        let own = fields.filter(|(name, _)| {
+        let details = fields.filter(|(name, _)| {
             ![
                 "id", "at", "node", "cause", "records", "numbers", "lane", "kind",
             ]
             .contains(&name.as_str())
         });
-        let own: String = own.map(|(_, value)| format!(" {}", bare(value))).collect();
+        let details: String = details
+            .map(|(_, value)| format!(" {}", unquoted(value)))
+            .collect();
         println!(
-            "{:>7} ms  {:<8} {}{own}",
-            bare(&fact["at"]),
-            bare(&fact["node"]),
-            bare(&fact["kind"])
+            "{:>7} ms  {:<8} {}{details}",
+            unquoted(&fact["at"]),
+            unquoted(&fact["node"]),
+            unquoted(&fact["kind"])
         );
     }
+
     let ledger = run.call(&json!({ "ledger": {} }))?;
     for row in [
         "producers",
@@ -106,21 +113,21 @@ fn tell(run: &mut Run) -> Done {
         "workers",
     ]
     .into_iter()
-    .flat_map(|part| each(&ledger[part]))
+    .flat_map(|part| items(&ledger[part]))
     {
-        let counted = each(&row["figures"]).filter(|figure| figure[1]["value"] != 0);
-        let figures: Vec<String> = counted
-            .map(|figure| format!("{} {}", bare(&figure[0]), figure[1]["value"]))
+        let nonzero = items(&row["figures"]).filter(|figure| figure[1]["value"] != 0);
+        let figures: Vec<String> = nonzero
+            .map(|figure| format!("{} {}", unquoted(&figure[0]), figure[1]["value"]))
             .collect();
-        println!("{}: {}", bare(&row["name"]), figures.join(", "));
+        println!("{}: {}", unquoted(&row["name"]), figures.join(", "));
     }
     Ok(())
 }
 
-fn each(list: &Value) -> impl Iterator<Item = &Value> {
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-fn bare(json: &Value) -> String {
+fn unquoted(json: &Value) -> String {
     json.to_string().replace('"', "")
 }

@@ -1,4 +1,5 @@
-//! A world with its observers: the recorder, the ledger, and the simulator's invariants.
+//! A simulated cluster with its observers: the recorder of its timeline, the ledger of what became
+//! of each record, and the checker of the simulator's invariants.
 
 use std::collections::BTreeSet;
 
@@ -19,10 +20,11 @@ pub struct ObservedWorld {
     pub world: World,
     pub recorder: Recorder,
     pub ledger: Ledger,
-    /// For the choices of clients.
+    /// The source of the simulated clients' random choices.
     pub rng: Rng,
     checker: Checker,
-    /// Invariants that were reported since the last command. One cause breaks them again and again.
+    /// The invariants whose violation was reported since the last command. Each is reported only
+    /// once, because one fault would violate it again at every step.
     pub reported: BTreeSet<&'static str>,
 }
 
@@ -40,16 +42,17 @@ impl ObservedWorld {
         }
     }
 
-    /// In ms since the start of the run.
+    /// The time in ms since the start of the run.
     pub fn now(&self) -> i32 {
         self.recorder.now
     }
 
-    /// Takes note of everything that the world has done since the last call.
+    /// Passes everything that the world has done since the last call to the observers.
     pub fn observe(&mut self) {
         let mut reports = self.world.take_reports().into_iter().peekable();
-        // First the input, then what it did to the logs, and then the frames that tell others of
-        // it.
+
+        // Record in causal order: a broker's input, then the changes to its logs, and then the
+        // frames that it sent.
         let is_input = |report: &Tapped| {
             matches!(
                 report,
@@ -59,10 +62,12 @@ impl ObservedWorld {
         if let Some(input) = reports.next_if(is_input) {
             self.recorder.hear(&self.world, input);
         }
+
         while let Some(id) = self.world.next_touched() {
             logs::look_at(&self.world, id, &mut self.ledger, &mut self.recorder);
-            self.check(id);
+            self.check_invariants(id);
         }
+
         for report in reports {
             if let Tapped::Event(
                 id,
@@ -86,7 +91,7 @@ impl ObservedWorld {
         }
     }
 
-    fn check(&mut self, id: BrokerId) {
+    fn check_invariants(&mut self, id: BrokerId) {
         if let Err(Violation { invariant, what }) = self.checker.look_at(&self.world, id)
             && self.reported.insert(invariant)
         {

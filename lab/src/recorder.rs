@@ -18,7 +18,8 @@ use crate::frames;
 /// answered.
 const UNANSWERED_MAX: usize = 64;
 
-/// Creates the facts of a run, and tracks the cause of the current turn.
+/// Creates the facts of a run, and tracks their cause. A turn is the handling of one input by a
+/// broker or a client, and that input causes all facts of the turn.
 #[derive(Clone, Default)]
 pub struct Recorder {
     /// The time of the facts, in ms.
@@ -46,14 +47,15 @@ pub enum Cause {
     #[default]
     Unknown,
     Fact(FactId),
-    /// Most timers have no result. A timer becomes a fact with its first one.
+    /// A timer was due. Most timers have no effect, so a timer only becomes a fact when it causes
+    /// one.
     Timer(Node),
 }
 
 /// A connection's unanswered requests and its last response.
 #[derive(Clone, Default)]
 struct Exchange {
-    /// With their correlation ids.
+    /// The requests, each with its correlation id.
     unanswered: Vec<(i32, Rc<Fact>)>,
     last_response: Option<Rc<Fact>>,
 }
@@ -68,9 +70,9 @@ struct Operation {
 }
 
 impl Recorder {
-    /// Adds a result of the current turn.
+    /// Adds a fact that the current turn's input has caused.
     pub fn note(&mut self, node: Node, records: Vec<RecordId>, what: FactKind) -> Rc<Fact> {
-        let cause = self.cause();
+        let cause = self.current_cause();
         self.add(node, cause, records, what)
     }
 
@@ -98,7 +100,7 @@ impl Recorder {
         self.owners.get(&conn)
     }
 
-    /// Takes a report. Returns the frame or the event, if the report is one.
+    /// Records a report of the world. Returns the new fact if the report is a frame or an event.
     pub fn hear(&mut self, world: &World, report: Tapped) -> Option<Rc<Fact>> {
         match report {
             Tapped::Sent {
@@ -107,14 +109,14 @@ impl Recorder {
                 bytes,
                 arrives,
             } => {
-                // The frame may be a part of a much larger buffer.
+                // Copy the frame, so that the fact does not keep a much larger buffer alive.
                 let bytes = Bytes::copy_from_slice(&bytes);
                 let at = arrives.map(|(_, at)| run_time(at));
                 self.bytes += bytes.len();
                 let fact = if is_request {
-                    self.request(wire, bytes, at)?
+                    self.record_request(wire, bytes, at)?
                 } else {
-                    self.response(wire, bytes, at)?
+                    self.record_response(wire, bytes, at)?
                 };
                 self.frames
                     .extend(arrives.map(|(ticket, _)| (ticket, fact.clone())));
@@ -131,7 +133,7 @@ impl Recorder {
                 ));
             }
             Tapped::Submitted(ticket, broker, op) => {
-                let cause = self.cause();
+                let cause = self.current_cause();
                 self.operations.insert(
                     ticket,
                     Operation {
@@ -147,7 +149,7 @@ impl Recorder {
                 let stored = self
                     .operations
                     .remove(&ticket)
-                    .map(|done| self.stored(world, done));
+                    .map(|operation| self.record_stored(world, operation));
                 self.cause = stored
                     .or(self.arrived.clone())
                     .map_or(Cause::Unknown, |fact| Cause::Fact(fact.id));
@@ -163,6 +165,7 @@ impl Recorder {
         None
     }
 
+    /// Records that a frame did not reach its receiver, and makes that the current cause.
     pub fn dropped(&mut self, sent: &Fact) {
         if let Some(frame) = sent.frame() {
             self.cause = Cause::Fact(
@@ -177,7 +180,7 @@ impl Recorder {
         }
     }
 
-    fn cause(&mut self) -> Option<FactId> {
+    fn current_cause(&mut self) -> Option<FactId> {
         if let Cause::Timer(node) = self.cause.clone() {
             self.cause = Cause::Fact(self.add(node, None, Vec::new(), FactKind::Timer).id);
         }
@@ -188,7 +191,12 @@ impl Recorder {
         }
     }
 
-    fn request(&mut self, wire: Wire, bytes: Bytes, arrives: Option<i32>) -> Option<Rc<Fact>> {
+    fn record_request(
+        &mut self,
+        wire: Wire,
+        bytes: Bytes,
+        arrives: Option<i32>,
+    ) -> Option<Rc<Fact>> {
         let request = decode_request(frames::body(&bytes)).ok()?;
         let (from, to) = match wire {
             Wire::Client(conn, to) => (
@@ -205,12 +213,14 @@ impl Recorder {
         let api = request.key;
         let version = request.version;
         // A follower's next fetch tells the leader that the records of the last one are stored.
-        let last = self.wires.entry(wire).or_default().last_response.take();
-        let (records, about) =
-            match last.filter(|_| api == ApiKey::Fetch && matches!(wire, Wire::Peer(..))) {
-                Some(last) => (last.records.clone(), last.frame()?.about),
-                None => (frames::produced(&request.body), frames::about(api)),
-            };
+        let last_response = self.wires.entry(wire).or_default().last_response.take();
+        let (records, about) = match last_response
+            .filter(|_| api == ApiKey::Fetch && matches!(wire, Wire::Peer(..)))
+        {
+            Some(last_response) => (last_response.records.clone(), last_response.frame()?.about),
+            None => (frames::produced(&request.body), frames::about(api)),
+        };
+
         let frame = Frame {
             to: Node::Broker(to),
             api,
@@ -222,13 +232,19 @@ impl Recorder {
             bytes,
         };
         let fact = self.note(from, records, FactKind::Frame(frame));
+
         let unanswered = &mut self.wires.entry(wire).or_default().unanswered;
         unanswered.push((request.correlation_id, fact.clone()));
         unanswered.drain(..unanswered.len().saturating_sub(UNANSWERED_MAX));
         Some(fact)
     }
 
-    fn response(&mut self, wire: Wire, bytes: Bytes, arrives: Option<i32>) -> Option<Rc<Fact>> {
+    fn record_response(
+        &mut self,
+        wire: Wire,
+        bytes: Bytes,
+        arrives: Option<i32>,
+    ) -> Option<Rc<Fact>> {
         let correlation_id = i32::from_be_bytes(*frames::body(&bytes).first_chunk()?);
         let unanswered = &mut self.wires.get_mut(&wire)?.unanswered;
         let (_, request) = unanswered.remove(
@@ -244,6 +260,7 @@ impl Recorder {
         } = request.frame()?;
         let api = *api;
         let version = *version;
+
         let (_, response) = decode_response(api, version, frames::body(&bytes)).ok()?;
         let fetched = frames::fetched(&response);
         let error = frames::error_in(&response);
@@ -252,6 +269,7 @@ impl Recorder {
         } else {
             frames::ids_in(fetched.iter().copied())
         };
+
         let about = match (wire, api) {
             _ if !records.is_empty() => FramePurpose::Records,
             (Wire::Peer(.., Lane::QuorumFetch), _) if !fetched.is_empty() => FramePurpose::Cluster,
@@ -261,6 +279,7 @@ impl Recorder {
         };
         let to = request.node.clone();
         let answers = Some(request.id);
+
         let frame = Frame {
             to,
             api,
@@ -276,7 +295,7 @@ impl Recorder {
         Some(fact)
     }
 
-    fn stored(
+    fn record_stored(
         &mut self,
         world: &World,
         Operation {
@@ -293,6 +312,7 @@ impl Recorder {
                 partition: log.partition,
             })
         });
+
         let (op, records) = match &op {
             IoOp::Append { chunks, .. } => (
                 "append",

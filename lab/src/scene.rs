@@ -1,4 +1,4 @@
-//! A stage as the page draws it. `www/js/lab/types.d.ts` has the shapes.
+//! Describes a stage as JSON for the page to draw. `www/js/lab/types.d.ts` has the shapes.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,8 +23,8 @@ const ORDER_MAX: usize = 30;
 /// How many of a partition's last lost records are drawn.
 const LOST_MAX: usize = 12;
 
-/// The cluster with its clients. Each partition has `cells` offsets: its last ones, or those `back`
-/// offsets earlier.
+/// The cluster with its clients. Each partition shows `cells` offsets, which end `back` offsets
+/// before its last one.
 pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
     let controller = stage.controller();
     let voters = stage.voters();
@@ -46,7 +46,7 @@ pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
         .ledger
         .partitions
         .iter()
-        .map(|(tp, known)| partition(stage, tp, known, cells, back));
+        .map(|(tp, ledger_partition)| partition(stage, tp, ledger_partition, cells, back));
     let lag = |group: &Name| {
         Figure::new(Measure::Lag, Kind::Group, group)
             .of(stage)
@@ -80,10 +80,10 @@ pub fn ledger(stage: &Stage) -> Value {
         let of = |measure: &Measure| json!([measure, Figure::new(*measure, kind, name).of(stage)]);
         json!({ "name": name, "figures": Value::from_iter(measures.iter().map(of)) })
     };
-    let written = [
+    let write_measures = [
         Sent, Acked, Waiting, Failed, InLog, Duplicates, Aborted, Deleted, Missing, Lost,
     ];
-    let read = [
+    let read_measures = [
         Delivered,
         DeliveredAgain,
         Processed,
@@ -100,7 +100,7 @@ pub fn ledger(stage: &Stage) -> Value {
             .take(ORDER_MAX)
             .rev()
             .map(|id| &stage.lab.ledger.records[*id]);
-        let mut row = row(Kind::Group, name, &read);
+        let mut row = row(Kind::Group, name, &read_measures);
         row["order"] = last
             .map(|entry| json!({ "number": entry.number, "key": entry.key, "lane": entry.lane() }))
             .collect();
@@ -113,10 +113,11 @@ pub fn ledger(stage: &Stage) -> Value {
         .keys()
         .filter(|tp| tp.partition.0 == 0);
     let mut ledger = json!({
-        "producers": Value::from_iter(stage.actors.iter().filter(writes).map(|actor| row(Kind::Client, &actor.name, &written))),
-        "topics": Value::from_iter(topics.map(|tp| row(Kind::Topic, tp.topic.as_str(), &written))),
+        "producers": Value::from_iter(stage.actors.iter().filter(writes).map(|actor| row(Kind::Client, &actor.name, &write_measures))),
+        "topics": Value::from_iter(topics.map(|tp| row(Kind::Topic, tp.topic.as_str(), &write_measures))),
         "groups": Value::from_iter(groups),
     });
+
     let of_queues: [(&str, &[Measure]); 3] = [
         (
             "publishers",
@@ -152,10 +153,9 @@ pub fn ledger(stage: &Stage) -> Value {
 /// What is at each offset of each partition, and how often each group has processed it.
 pub fn logs(stage: &Stage) -> Value {
     let ledger = &stage.lab.ledger;
-    let slots = ledger
-        .partitions
-        .iter()
-        .flat_map(|(tp, known)| known.slots.iter().map(move |slot| (tp, slot)));
+    let slots = ledger.partitions.iter().flat_map(|(tp, ledger_partition)| {
+        ledger_partition.slots.iter().map(move |slot| (tp, slot))
+    });
     Value::from_iter(slots.filter(|(_, (_, slot))| !slot.is_deleted).map(|(tp, (offset, slot))| {
         let entry = &ledger.records[slot.record];
         let uses = ledger.groups.values().filter_map(|group| group.uses.get(&slot.record));
@@ -193,14 +193,14 @@ fn client(stage: &Stage, actor: &Actor) -> Value {
     client["hindrance"] = json!(actor.hindrance(&stage.lab));
     if let Spec::Producer(spec) = &actor.spec {
         client["acks"] = spec.acks.0.into();
-        let own = stage
+        let sent_records = stage
             .lab
             .ledger
             .records
             .iter()
             .filter(|entry| entry.producer.as_ref() == Some(&actor.name));
         let mut fates = BTreeMap::<RecordStatus, u32>::new();
-        own.for_each(|entry| *fates.entry(entry.fate(stage.now())).or_default() += 1);
+        sent_records.for_each(|entry| *fates.entry(entry.fate(stage.now())).or_default() += 1);
         client["fates"] = json!(fates);
     } else {
         let received = actor
@@ -223,12 +223,18 @@ fn client(stage: &Stage, actor: &Actor) -> Value {
 fn partition(
     stage: &Stage,
     tp: &TopicPartition,
-    known: &Partition,
+    ledger_partition: &Partition,
     cells: i64,
     back: i64,
 ) -> Value {
-    let progress = |id: &BrokerId| known.progress.get(id).cloned().unwrap_or_default();
-    let end = known
+    let progress = |id: &BrokerId| {
+        ledger_partition
+            .progress
+            .get(id)
+            .cloned()
+            .unwrap_or_default()
+    };
+    let end = ledger_partition
         .replicas
         .iter()
         .map(|id| progress(id).end.0)
@@ -237,11 +243,11 @@ fn partition(
     // The window moves in jumps, so that the eye can follow a record.
     let jump = (cells / 4).max(1);
     let first = Offset((end - back - cells + jump - 1).max(0) / jump * jump);
-    let replicas = known.replicas.iter().map(|id| {
+    let replicas = ledger_partition.replicas.iter().map(|id| {
         let progress = progress(id);
         json!({
             "broker": id, "start": progress.start, "end": progress.end, "segments": progress.segments,
-            "cells": stored(stage, *id, tp, known, first.max(progress.start)..first.plus(cells)),
+            "cells": stored_cells(stage, *id, tp, ledger_partition, first.max(progress.start)..first.plus(cells)),
         })
     });
     let groups = stage.lab.ledger.groups.iter();
@@ -249,15 +255,23 @@ fn partition(
         .filter_map(|(name, group)| Some((name, group.committed.get(tp)?)))
         .collect();
     json!({
-        "topic": tp.topic, "partition": tp.partition, "leader": known.leader, "leaderEpoch": known.leader_epoch,
-        "isr": known.isr, "elr": known.elr, "highWatermark": known.offsets.high_watermark, "first": first,
-        "committed": committed, "replicas": Value::from_iter(replicas), "lost": lost(stage, tp, known),
+        "topic": tp.topic,
+        "partition": tp.partition,
+        "leader": ledger_partition.leader,
+        "leaderEpoch": ledger_partition.leader_epoch,
+        "isr": ledger_partition.isr,
+        "elr": ledger_partition.elr,
+        "highWatermark": ledger_partition.offsets.high_watermark,
+        "first": first,
+        "committed": committed,
+        "replicas": Value::from_iter(replicas),
+        "lost": lost_cells(stage, tp, ledger_partition),
     })
 }
 
-/// The last records that are gone although somebody counted on them: lost, missing, or deleted
-/// unread.
-fn lost(stage: &Stage, tp: &TopicPartition, known: &Partition) -> Vec<Value> {
+/// The last records that are gone although a client relied on them: lost, missing, or deleted
+/// before a group read them.
+fn lost_cells(stage: &Stage, tp: &TopicPartition, ledger_partition: &Partition) -> Vec<Value> {
     let records = stage.lab.ledger.records.iter().enumerate();
     let vanished = records
         .filter(|(_, entry)| entry.topic == tp.topic && entry.lane() == Some(tp.partition.0))
@@ -268,19 +282,23 @@ fn lost(stage: &Stage, tp: &TopicPartition, known: &Partition) -> Vec<Value> {
             )
         })
         .map(|(id, entry)| (id, entry.place.as_ref().map(|place| place.offset), None));
-    let deleted = known.slots.iter().filter(|(_, slot)| slot.is_deleted);
+    let deleted = ledger_partition
+        .slots
+        .iter()
+        .filter(|(_, slot)| slot.is_deleted);
     let unread = deleted
         .filter(|(offset, slot)| mark(stage, tp, **offset, slot) == Some("skipped"))
         .map(|(offset, slot)| (slot.record, Some(*offset), Some("skipped")));
-    let mut gone: Vec<_> = vanished.chain(unread).collect();
-    gone.sort_unstable();
-    let last = &gone[gone.len().saturating_sub(LOST_MAX)..];
+
+    let mut all_lost: Vec<_> = vanished.chain(unread).collect();
+    all_lost.sort_unstable();
+    let last = &all_lost[all_lost.len().saturating_sub(LOST_MAX)..];
     last.iter()
         .map(|&(id, offset, mark)| cell(stage, id, offset, "lost", mark))
         .collect()
 }
 
-/// What a group has done wrong with a record.
+/// The mark of a record that a group has skipped or processed twice.
 fn mark(stage: &Stage, tp: &TopicPartition, offset: Offset, slot: &Slot) -> Option<&'static str> {
     let ledger = &stage.lab.ledger;
     if ledger
@@ -310,15 +328,17 @@ fn cell(
     })
 }
 
-/// The records in a broker's storage, which is there while the broker is down, too.
-fn stored(
+/// The records in a broker's storage, which can also be read while the broker is down.
+fn stored_cells(
     stage: &Stage,
     broker: BrokerId,
     tp: &TopicPartition,
-    known: &Partition,
+    ledger_partition: &Partition,
     shown: Range<Offset>,
 ) -> Vec<Value> {
-    let (Some(storage), Some((log, _))) = (stage.lab.world.storage(broker), known.source) else {
+    let (Some(storage), Some((log, _))) =
+        (stage.lab.world.storage(broker), ledger_partition.source)
+    else {
         return Vec::new();
     };
     let records = &stage.lab.ledger.records;
@@ -340,7 +360,7 @@ fn stored(
             .iter()
             .filter(|record| shown.contains(&record.offset))
         {
-            let slot = known
+            let slot = ledger_partition
                 .slots
                 .get(&record.offset)
                 .filter(|slot| slot.epoch == header.partition_leader_epoch);
@@ -359,7 +379,7 @@ fn stored(
                 None => "stale",
                 Some(slot) if slot.is_aborted => "aborted",
                 Some(slot) if slot.open.is_some() => "open",
-                Some(_) if record.offset >= known.offsets.high_watermark => "pending",
+                Some(_) if record.offset >= ledger_partition.offsets.high_watermark => "pending",
                 Some(_) => "committed",
             };
             let mark = slot.and_then(|slot| mark(stage, tp, record.offset, slot));

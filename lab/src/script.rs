@@ -14,8 +14,8 @@ use crate::input::{InputError, InputResult, read, read_versioned, require, whole
 const VERSION: u64 = 5;
 pub const COMMANDS_MAX: usize = 5000;
 
-/// Beyond the profile `lab`: whatever a lesson waits for happens within seconds, and nothing
-/// happens unasked.
+/// Configs on top of the profile `lab`. They make whatever a lesson waits for happen within
+/// seconds, and keep the cluster from acting on its own.
 const CONFIGS: [(&str, &str); 17] = [
     ("auto.leader.rebalance.enable", "false"),
     ("errors.deadletterqueue.auto.create.topics.enable", "true"),
@@ -63,7 +63,7 @@ struct File {
     commands: Vec<Value>,
     #[serde(default)]
     until: Time,
-    /// For whoever replays the file, to compare.
+    /// The digest of the saved run, which a replay can be compared with.
     #[serde(rename = "digest")]
     _digest: Option<String>,
 }
@@ -82,6 +82,7 @@ impl Script {
             commands.collect::<InputResult<_>>()?,
             file.until.0,
         )?;
+
         let version = script.feature().script_version();
         let name = script.feature().name();
         let is_allowed = json["version"].as_u64() >= Some(version);
@@ -150,11 +151,11 @@ impl Cluster {
             ..read(&json)?
         };
         let voters = cluster.voters();
-        let exist = voters
+        let all_exist = voters
             .last()
             .is_some_and(|last| last.0 <= cluster.brokers.0);
         require(
-            exist && voters.is_sorted_by(|a, b| a < b),
+            all_exist && voters.is_sorted_by(|a, b| a < b),
             "voters",
             "must be brokers of the cluster, ascending",
         )?;
@@ -162,8 +163,8 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// By default the last three brokers: topics begin on the first ones, which lessons like to
-    /// crash.
+    /// The quorum's voters. By default they are the last three brokers, because topics are placed
+    /// on the first ones, which lessons often crash.
     pub fn voters(&self) -> Vec<BrokerId> {
         let last = self.brokers.0;
         match &self.voters {
@@ -176,19 +177,21 @@ impl Cluster {
     pub fn config_of(&self, id: BrokerId) -> InputResult<BrokerConfig> {
         let mut config = BrokerConfig::new(Profile::Lab, id, self.voters());
         config.cluster_id = "lab".to_owned();
+
         let replicas = self.brokers.0.min(3).to_string();
         let defaults = CONFIGS
             .into_iter()
             .chain(REPLICATION_FACTORS.map(|name| (name, replicas.as_str())));
         let defaults = defaults.map(|(name, value)| (name.to_owned(), value.to_owned()));
+
         for (name, value) in defaults.chain(self.config.pairs()) {
-            let is_large = name.ends_with("num.partitions")
+            let has_too_many_partitions = name.ends_with("num.partitions")
                 && value
                     .trim()
                     .parse()
                     .is_ok_and(|count: i32| count > PARTITIONS_MAX);
             require(
-                !is_large,
+                !has_too_many_partitions,
                 "config",
                 format!("{name} must be at most {PARTITIONS_MAX}"),
             )?;

@@ -1,5 +1,5 @@
-//! The fields that make a client's command a service, on any broker. `docs/dev/lessons.md` explains
-//! each.
+//! A service is a client with instances, outputs, failures and retries, on any kind of broker.
+//! These are the fields that a client's command has for that. `docs/dev/lessons.md` explains each.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -10,11 +10,11 @@ use crate::fields::{Described, Field, Spec, spec, with_defaults};
 use crate::input::{InputResult, Whole, read, require};
 
 pub const OUTPUTS_MAX: usize = 8;
-/// Of a destination. The queue of a virtual topic has a long one.
+/// The longest name of a destination. It has room for the queue of a virtual topic.
 pub const NAME_MAX: usize = 48;
 
 spec! {
-    /// Each kind of client has the last few of the fields: see `fields_of`.
+    /// The order of the fields matters: each kind of client has only the last few. See `fields_of`.
     #[derive(Default)]
     pub struct Service {
         pub retry_queue: Option<Name>,
@@ -54,24 +54,26 @@ impl Service {
             .collect()
     }
 
-    /// Takes its fields out of those of a command.
+    /// Removes the service's fields from those of a command, and reads them.
     pub fn take(command: &str, fields: &mut Map<String, Value>) -> InputResult<Self> {
-        let kinds: &[Kind] = match command {
+        let allowed_kinds: &[Kind] = match command {
             "consumer" => &[Kind::Topic],
             "receiver" => &[Kind::Queue, Kind::Topic],
             "worker" => &[Kind::Queue, Kind::Exchange],
             _ => &[],
         };
-        let own: Map<_, _> = Self::fields_of(command)
+
+        let service_fields: Map<_, _> = Self::fields_of(command)
             .iter()
             .filter_map(|field| fields.remove_entry(&field.name))
             .collect();
         let name = Name::of(fields.get("client").and_then(Value::as_str).unwrap_or(""));
         let service = Self {
             name,
-            is_given: !own.is_empty(),
-            ..read(&with_defaults(own, Self::fields()).into())?
+            is_given: !service_fields.is_empty(),
+            ..read(&with_defaults(service_fields, Self::fields()).into())?
         };
+
         require(
             service.outputs.len() <= OUTPUTS_MAX,
             "outputs",
@@ -81,9 +83,11 @@ impl Service {
             ("outputs", &service.outputs[..]),
             ("deadLetters", service.dead_letters.as_slice()),
         ] {
-            let fits = targets.iter().all(|target| kinds.contains(&target.kind));
+            let are_allowed = targets
+                .iter()
+                .all(|target| allowed_kinds.contains(&target.kind));
             require(
-                fits,
+                are_allowed,
                 place,
                 format!("a {command} can't send to this kind of destination"),
             )?;
@@ -95,12 +99,13 @@ impl Service {
         self.outputs.iter().chain(&self.dead_letters)
     }
 
-    /// Without a failure rate it draws no number, so that the run's other choices stay the same.
+    /// Draws whether an attempt fails. Without a failure rate it draws no number, so that the run's
+    /// other random choices stay the same.
     pub fn fails(&self, rng: &mut Rng) -> bool {
         self.fail_percent.0 > 0 && rng.below(100) < self.fail_percent.0 as u64
     }
 
-    /// True if it acknowledges a message whose last attempt has failed.
+    /// True if the service acknowledges a message whose last attempt has failed.
     pub fn gives_up(&self) -> bool {
         self.skips || self.dead_letters.is_some()
     }

@@ -1,5 +1,5 @@
-//! The wasm's entry points. Everything crosses as JSON text; a mistake is thrown as the JSON of an
-//! `InputError`.
+//! The Lab's WebAssembly bindings. Arguments and results are JSON text. An error is thrown as the
+//! JSON of an `InputError`.
 
 use serde_json::json;
 use wasm_bindgen::prelude::*;

@@ -2,9 +2,9 @@
 //! Canonical Form, this keeps docs, defaults and other attributes. A full name always has a dot
 //! here: `.Order` has no namespace.
 //!
-//! apache-avro gets only the outline, without those attributes. It would copy a type for each
-//! alias, take exponential time for some defaults, and refuse aliases, defaults and logical types
-//! that Java accepts.
+//! apache-avro gets only the outline, which is the schema without those attributes. With them, it
+//! would copy a type for each alias, take exponential time for some defaults, and refuse aliases,
+//! defaults and logical types that Java accepts.
 
 use crate::json_schema::text::{excerpt, read_schema};
 use serde_json::{Map, Value};
@@ -45,7 +45,7 @@ impl Rewriter {
                 })?;
             }
             Value::Array(branches) => {
-                self.reserve(branches.len() * 100)?;
+                self.charge(branches.len() * 100)?;
                 return branches
                     .iter_mut()
                     .map(|branch| self.rewrite(branch, namespace))
@@ -58,10 +58,10 @@ impl Rewriter {
                     .to_owned();
                 match kind.as_str() {
                     "record" | "error" | "enum" | "fixed" => {
-                        return self.named(object, &kind, namespace);
+                        return self.rewrite_named(object, &kind, namespace);
                     }
-                    "array" => return self.parent(object, "type", "items", namespace),
-                    "map" => return self.parent(object, "type", "values", namespace),
+                    "array" => return self.rewrite_container(object, "type", "items", namespace),
+                    "map" => return self.rewrite_container(object, "type", "values", namespace),
                     name if object.len() > 1 && PRIMITIVES.contains(&name) => {
                         return Ok(kind.into());
                     }
@@ -74,15 +74,16 @@ impl Rewriter {
         Ok(schema.clone())
     }
 
-    /// An array, a map or a field, whose outline has the attribute `kept` and the type in `child`.
-    fn parent(
+    /// Rewrites an array, a map or a field. Its outline has only two attributes: `kept`, and
+    /// `child`, which holds the inner type.
+    fn rewrite_container(
         &mut self,
         object: &mut Object,
         kept: &str,
         child: &str,
         namespace: &str,
     ) -> Result<Value, String> {
-        self.reserve(300 + object.get(kept).and_then(Value::as_str).map_or(0, str::len))?;
+        self.charge(300 + object.get(kept).and_then(Value::as_str).map_or(0, str::len))?;
         let mut outline = pick(object, &[kept]);
         if let Some(schema) = object.get_mut(child) {
             outline[child] = self.rewrite(schema, namespace)?;
@@ -90,20 +91,34 @@ impl Rewriter {
         Ok(outline)
     }
 
-    fn named(&mut self, object: &mut Object, kind: &str, outer: &str) -> Result<Value, String> {
-        let own = object.remove("namespace");
+    /// Rewrites a record, an enum or a fixed type, and returns its outline.
+    fn rewrite_named(
+        &mut self,
+        object: &mut Object,
+        kind: &str,
+        outer_namespace: &str,
+    ) -> Result<Value, String> {
+        let declared_namespace = object.remove("namespace");
         let name = object.get("name").and_then(Value::as_str);
         let name = name.ok_or_else(|| format!("Each {kind} needs a \"name\"."))?;
-        let full = self.full_name(name, own.as_ref().and_then(Value::as_str).unwrap_or(outer))?;
+        let full = self.full_name(
+            name,
+            declared_namespace
+                .as_ref()
+                .and_then(Value::as_str)
+                .unwrap_or(outer_namespace),
+        )?;
         let (namespace, name) = full.rsplit_once('.').unwrap_or_default();
         if namespace.is_empty() && PRIMITIVES.contains(&name) {
             return Err(format!("The primitive type {name} cannot be redefined."));
         }
+
         self.defined.insert(full.clone());
         object.insert("name".into(), full.as_str().into());
-        self.attributes(object, Some(namespace))?;
+        self.rewrite_attributes(object, Some(namespace))?;
+
         if matches!(kind, "enum" | "fixed") {
-            self.reserve(
+            self.charge(
                 object
                     .get("symbols")
                     .and_then(Value::as_array)
@@ -123,13 +138,14 @@ impl Rewriter {
             }
             return Ok(outline);
         }
+
         let mut outline = pick(object, &["name"]);
         outline["type"] = "record".into();
         if let Some(Value::Array(fields)) = object.get_mut("fields") {
             self.records += 1;
             let fields: Result<_, _> = fields
                 .iter_mut()
-                .map(|field| self.field(field, namespace))
+                .map(|field| self.rewrite_field(field, namespace))
                 .collect();
             outline["fields"] = fields?;
             self.records -= 1;
@@ -137,11 +153,11 @@ impl Rewriter {
         Ok(outline)
     }
 
-    fn field(&mut self, field: &mut Value, namespace: &str) -> Result<Value, String> {
+    fn rewrite_field(&mut self, field: &mut Value, namespace: &str) -> Result<Value, String> {
         let field = field
             .as_object_mut()
             .ok_or("Each field must be an object.")?;
-        self.attributes(field, None)?;
+        self.rewrite_attributes(field, None)?;
         if let Some(order) = field.remove("order") {
             match order
                 .as_str()
@@ -158,7 +174,8 @@ impl Rewriter {
                 }
             }
         }
-        let outline = self.parent(field, "name", "type", namespace)?;
+
+        let outline = self.rewrite_container(field, "name", "type", namespace)?;
         // Java reads the quoted default of these types as a number.
         if matches!(outline["type"].as_str(), Some("float" | "double"))
             && let Some(default) = field.get_mut("default")
@@ -170,11 +187,16 @@ impl Rewriter {
     }
 
     /// Rewrites the doc and the aliases of a type, or of a field, which has no namespace.
-    fn attributes(&mut self, object: &mut Object, namespace: Option<&str>) -> Result<(), String> {
+    fn rewrite_attributes(
+        &mut self,
+        object: &mut Object,
+        namespace: Option<&str>,
+    ) -> Result<(), String> {
         const MALFORMED: &str = "\"aliases\" must be an array of strings.";
         if object.get("doc").is_some_and(Value::is_null) {
             object.remove("doc");
         }
+
         let Some(aliases) = object.remove("aliases") else {
             return Ok(());
         };
@@ -207,11 +229,12 @@ impl Rewriter {
                 excerpt(&full)
             ));
         }
-        self.reserve(2 * full.len())?;
+        self.charge(2 * full.len())?;
         Ok(full)
     }
 
-    fn reserve(&mut self, bytes: usize) -> Result<(), String> {
+    /// Adds to the estimate of the parser's memory, and fails above the limit.
+    fn charge(&mut self, bytes: usize) -> Result<(), String> {
         self.parser_bytes = self
             .parser_bytes
             .saturating_add(bytes.saturating_mul(self.records + 2));

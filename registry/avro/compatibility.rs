@@ -1,6 +1,6 @@
-//! The specification's schema resolution, with the verdicts of Java's `SchemaCompatibility`. It
-//! ignores logical types. Unlike there, a default counts only if it fits its type, since a reader
-//! fails on any other.
+//! Checks compatibility by the specification's schema resolution, with the verdicts of Java's
+//! `SchemaCompatibility`. Logical types are ignored. Unlike in Java, a default counts only if it
+//! fits its type, since a reader fails on any other.
 
 use super::search::Search;
 use super::types::{Field, Id, Positions, Type, Union, list};
@@ -40,14 +40,14 @@ impl<'a> Comparison<'a> {
                 .branches
                 .iter()
                 .try_for_each(|&id| self.compare("", reader, id))?,
-            (Type::Union(union), _) => self.union(union, reader, writer)?,
+            (Type::Union(union), _) => self.compare_union(union, reader, writer)?,
             (read, written) if !matches(read, written) => {
                 let code = if read.kind() == written.kind() {
                     "NAME_MISMATCH"
                 } else {
                     "TYPE_MISMATCH"
                 };
-                self.mismatch(code, reader, writer);
+                self.report_mismatch(code, reader, writer);
             }
             (Type::Array(read), Type::Array(written)) | (Type::Map(read), Type::Map(written)) => {
                 self.compare("[]", *read, *written)?;
@@ -89,14 +89,14 @@ impl<'a> Comparison<'a> {
             ) => {
                 fields
                     .iter()
-                    .try_for_each(|field| self.field(field, written, positions))?;
+                    .try_for_each(|field| self.compare_field(field, written, positions))?;
             }
             _ => {}
         }
         Ok(())
     }
 
-    fn field(
+    fn compare_field(
         &mut self,
         field: &'a Field,
         written: &[Field],
@@ -109,8 +109,8 @@ impl<'a> Comparison<'a> {
             .iter()
             .filter(|&alias| alias != name)
             .chain([name]);
-        let mut found = names.filter_map(|name| positions.get(name));
-        let (code, reason) = match (found.next(), found.next()) {
+        let mut written_positions = names.filter_map(|name| positions.get(name));
+        let (code, reason) = match (written_positions.next(), written_positions.next()) {
             (Some(&at), None) => return self.compare(name, field.id, written[at].id),
             (None, _) if defaults::is_usable(self.readers, field, &mut self.search)? => {
                 return Ok(());
@@ -136,14 +136,15 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// If a branch matches but cannot read the data, its problems say more than Java's
-    /// `MISSING_UNION_BRANCH`.
-    fn union(&mut self, union: &Union, reader: Id, writer: Id) -> Result<(), String> {
+    /// Looks for a branch of the reader's union that can read the writer's type. If branches match
+    /// by kind and name but none can read the data, the last one's problems are reported, because
+    /// they say more than Java's `MISSING_UNION_BRANCH`.
+    fn compare_union(&mut self, union: &Union, reader: Id, writer: Id) -> Result<(), String> {
         self.search.spend(union.branches.len())?;
-        let mut last = None;
+        let mut last_match = None;
         for &branch in &union.branches {
             if matches(&self.readers[branch], &self.writers[writer])
-                && let Some(previous) = last.replace(branch)
+                && let Some(previous) = last_match.replace(branch)
             {
                 let mark = self.search.mark();
                 self.compare("", previous, writer)?;
@@ -152,14 +153,14 @@ impl<'a> Comparison<'a> {
                 }
             }
         }
-        match last {
+        match last_match {
             Some(branch) => self.compare("", branch, writer)?,
-            None => self.mismatch("MISSING_UNION_BRANCH", reader, writer),
+            None => self.report_mismatch("MISSING_UNION_BRANCH", reader, writer),
         }
         Ok(())
     }
 
-    fn mismatch(&mut self, code: &'static str, reader: Id, writer: Id) {
+    fn report_mismatch(&mut self, code: &'static str, reader: Id, writer: Id) {
         let read = self.readers[reader].describe(self.readers);
         let written = self.writers[writer].describe(self.writers);
         self.search.report(

@@ -4,8 +4,8 @@
 use num_bigint::{BigInt, Sign};
 use serde_json::Value;
 
-/// The most digits, and the most bytes. Longer decimals stay bytes, since the conversion takes
-/// quadratic time.
+/// The most digits and the most bytes of a decimal. A longer one is shown as bytes, since the
+/// conversion takes quadratic time.
 const LENGTH_MAX: usize = 1000;
 
 /// What `bytes` or a `fixed` hold.
@@ -13,7 +13,7 @@ const LENGTH_MAX: usize = 1000;
 pub enum Content {
     Any,
     Decimal(Decimal),
-    /// Numbers that have no other JSON than their bytes.
+    /// `big-decimal` or `duration`: numbers that JSON shows only as their bytes.
     Numbers,
 }
 
@@ -50,11 +50,12 @@ impl Decimal {
         })
     }
 
-    /// A JSON number, unless the bytes are no value of this type.
+    /// Formats the bytes as a JSON number, or returns `None` if they are not a value of this type.
     pub fn print(self, bytes: &[u8]) -> Option<String> {
         if bytes.is_empty() || bytes.len() > LENGTH_MAX {
             return None;
         }
+
         let unscaled = BigInt::from_signed_bytes_be(bytes);
         let digits = unscaled.magnitude().to_str_radix(10);
         let sign = if unscaled.sign() == Sign::Minus {
@@ -97,14 +98,15 @@ pub fn unscaled(number: &str, scale: usize, precision: usize) -> Option<String> 
     let (sign, number) = number.split_at(number.starts_with('-').into());
     let (mantissa, exponent) = number.split_once(['e', 'E']).unwrap_or((number, "0"));
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-    let all = [whole, fraction].concat();
-    let leading = all.trim_end_matches('0');
-    let digits = leading.trim_start_matches('0');
+    let all_digits = [whole, fraction].concat();
+    let without_trailing_zeros = all_digits.trim_end_matches('0');
+    let digits = without_trailing_zeros.trim_start_matches('0');
     if digits.is_empty() {
         return Some("0".into());
     }
+
     let zeros = i64::from(exponent.parse::<i32>().ok()?) + (scale + whole.len()) as i64
-        - leading.len() as i64;
+        - without_trailing_zeros.len() as i64;
     let zeros = usize::try_from(zeros).ok()?;
     (zeros <= precision.checked_sub(digits.len())?)
         .then(|| [sign, digits, &"0".repeat(zeros)].concat())

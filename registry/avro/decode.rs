@@ -1,4 +1,4 @@
-//! From Avro's binary encoding to JSON.
+//! Decodes Avro's binary encoding to JSON.
 
 use super::decimal::Content;
 use super::types::{Id, Shape, Type, Union};
@@ -35,7 +35,7 @@ struct Decoder<'a> {
     types: &'a [Type],
     rest: &'a [u8],
     out: String,
-    /// Every value prints something, so this limits the time too.
+    /// The longest output. Every value prints something, so this limits the time too.
     out_max: usize,
 }
 
@@ -78,29 +78,32 @@ impl<'a> Decoder<'a> {
                     self.out
                         .extend([if at == 0 { "\"" } else { ",\"" }, &field.name, "\":"]);
                     self.value(field.id, depth + 1)
-                        .map_err(|fault| fault.in_field(&field.name))?;
+                        .map_err(|error| error.in_field(&field.name))?;
                 }
                 self.print("}")
             }
             Type::Array(items) => self.blocks(["[", "]"], |this, index| {
                 this.value(*items, depth + 1)
-                    .map_err(|fault| fault.in_item(index))
+                    .map_err(|error| error.in_item(index))
             }),
             Type::Map(values) => self.blocks(["{", "}"], |this, _| {
                 let key = this.string()?;
                 this.print(":")?;
                 this.value(*values, depth + 1)
-                    .map_err(|fault| fault.in_field(key))
+                    .map_err(|error| error.in_field(key))
             }),
             Type::Union(union) => self.union(union, depth),
         }
     }
 
+    /// Prints a union's value. It is wrapped in its branch's label, unless the encoder would find
+    /// the branch without that.
     fn union(&mut self, union: &Union, depth: usize) -> Result<(), ValueError> {
         let position = self.position(union.branches.len(), "branch")?;
         let id = union.branches[position];
         let start = self.out.len();
         self.value(id, depth)?;
+
         let json = &self.out[start..];
         let first_key = json
             .strip_prefix("{\"")
@@ -114,6 +117,7 @@ impl<'a> Decoder<'a> {
         self.print("}")
     }
 
+    /// Prints an array or a map, whose items come in blocks with a count each.
     fn blocks(
         &mut self,
         [open, close]: [&str; 2],
@@ -127,7 +131,7 @@ impl<'a> Decoder<'a> {
                 return self.print(close);
             }
             if count < 0 {
-                // The block's size in bytes.
+                // A negative count is followed by the block's size in bytes, which is not needed.
                 self.long()?;
             }
             for _ in 0..count.unsigned_abs() {
@@ -178,7 +182,7 @@ impl<'a> Decoder<'a> {
     fn quote(
         &mut self,
         text: impl Iterator<Item = char>,
-        escapes: impl Fn(char) -> bool,
+        needs_escape: impl Fn(char) -> bool,
     ) -> Result<(), ValueError> {
         self.out.push('"');
         for c in text {
@@ -187,7 +191,7 @@ impl<'a> Decoder<'a> {
                 '\n' => self.out.push_str("\\n"),
                 '\r' => self.out.push_str("\\r"),
                 '\t' => self.out.push_str("\\t"),
-                _ if escapes(c) => _ = write!(self.out, "\\u{:04x}", u32::from(c)),
+                _ if needs_escape(c) => _ = write!(self.out, "\\u{:04x}", u32::from(c)),
                 _ => self.out.push(c),
             }
             if self.out.len() > self.out_max {
@@ -218,6 +222,8 @@ impl<'a> Decoder<'a> {
         for group in 0..10 {
             let [byte] = self.array()?;
             zigzag |= u64::from(byte & 0x7f) << (7 * group);
+
+            // The tenth byte has room for only one more bit.
             if byte < if group == 9 { 2 } else { 0x80 } {
                 return Ok((zigzag >> 1) as i64 ^ -((zigzag & 1) as i64));
             }
@@ -225,6 +231,7 @@ impl<'a> Decoder<'a> {
         Err("has a number of more than 64 bits".into())
     }
 
+    /// Reads bytes that have their length before them.
     fn sized(&mut self) -> Result<&'a [u8], ValueError> {
         let length = self.long()?;
         self.take(

@@ -11,8 +11,11 @@ const WARNINGS_MAX: usize = 10;
 /// A sentence for each default that does not fit.
 pub fn warnings(types: &[Type]) -> Vec<String> {
     let mut search = Search::default();
-    let fields = types.iter().flat_map(|of| match of {
-        Type::Record { fields, .. } => fields.iter().map(|field| (of.label(), field)).collect(),
+    let fields = types.iter().flat_map(|record_type| match record_type {
+        Type::Record { fields, .. } => fields
+            .iter()
+            .map(|field| (record_type.label(), field))
+            .collect(),
         _ => Vec::new(),
     });
     let invalid = fields.filter_map(|(record, field)| {
@@ -40,7 +43,7 @@ pub fn is_usable(types: &[Type], field: &Field, search: &mut Search) -> Result<b
 
 fn fits(types: &[Type], id: Id, value: &Value, search: &mut Search) -> Result<bool, String> {
     search.spend(1)?;
-    let mut all = |pairs: &mut dyn Iterator<Item = (Id, &Value)>| {
+    let mut all_fit = |pairs: &mut dyn Iterator<Item = (Id, &Value)>| {
         for (id, value) in pairs {
             if !fits(types, id, value, search)? {
                 return Ok(false);
@@ -62,18 +65,20 @@ fn fits(types: &[Type], id: Id, value: &Value, search: &mut Search) -> Result<bo
         (Type::Long, _) => value.is_i64(),
         (Type::Enum { positions, .. }, Value::String(symbol)) => positions.contains_key(symbol),
         (Type::Array(id), Value::Array(items)) => {
-            return all(&mut items.iter().map(|item| (*id, item)));
+            return all_fit(&mut items.iter().map(|item| (*id, item)));
         }
         (Type::Map(id), Value::Object(members)) => {
-            return all(&mut members.values().map(|it| (*id, it)));
+            return all_fit(&mut members.values().map(|it| (*id, it)));
         }
         (Type::Record { fields, .. }, Value::Object(members)) => {
             let is_valid = fields
                 .iter()
                 .all(|it| it.default.is_some() || members.contains_key(&it.name))
-                && all(&mut fields
-                    .iter()
-                    .filter_map(|it| Some((it.id, members.get(&it.name)?))))?;
+                && all_fit(
+                    &mut fields
+                        .iter()
+                        .filter_map(|it| Some((it.id, members.get(&it.name)?))),
+                )?;
             search.spend(fields.len())?;
             is_valid
         }

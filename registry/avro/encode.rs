@@ -1,5 +1,5 @@
-//! From JSON to Avro's binary encoding. The JSON is split one level at a time, so numbers keep
-//! every digit.
+//! Encodes JSON in Avro's binary encoding. The JSON is split one level at a time, without parsing
+//! its numbers, so that they keep every digit.
 
 use super::ValueError;
 use super::decimal::{Content, Decimal, unscaled};
@@ -16,10 +16,11 @@ type Members<'a> = BTreeMap<String, &'a RawValue>;
 pub(super) struct Encoder<'a> {
     pub types: &'a [Type],
     pub out: Vec<u8>,
-    /// The work that is left, in bytes of JSON. Nested unions and defaults could take exponential
-    /// time.
+    /// The work that may still be done, in bytes of JSON. Without a limit, nested unions and
+    /// defaults could take exponential time.
     budget: usize,
-    /// In a default, a union's value has no label and belongs to the first branch that it fits.
+    /// True while a default is encoded. There, a union's value has no label and belongs to the
+    /// first branch that it fits.
     is_in_default: bool,
 }
 
@@ -36,14 +37,15 @@ impl<'a> Encoder<'a> {
         }
     }
 
-    /// `json` must be valid, and have no spaces around it.
+    /// Encodes a value of the type `id`. `json` must be valid, and have no spaces around it.
     pub fn value(&mut self, id: Id, json: &str, depth: usize) -> Result<(), ValueError> {
         if depth > DEPTH_MAX {
             return Err(ValueError::too_deep());
         }
         self.spend(32 + json.len())?;
+
         let types = self.types;
-        let wrong = || mismatch(&format!("of the type {}", types[id].describe(types)), json);
+        let wrong_type = || mismatch(&format!("of the type {}", types[id].describe(types)), json);
         match (&types[id], Shape::of(json)) {
             (Type::Null, Shape::Null) => {}
             (Type::Boolean, Shape::Boolean) => self.out.push((json == "true").into()),
@@ -51,16 +53,20 @@ impl<'a> Encoder<'a> {
                 self.long(
                     integer(json)
                         .filter(|&long| i32::try_from(long).is_ok())
-                        .ok_or_else(wrong)?,
+                        .ok_or_else(wrong_type)?,
                 );
             }
-            (Type::Long, Shape::Number) => self.long(integer(json).ok_or_else(wrong)?),
-            (Type::Float, _) => self
-                .out
-                .extend(self.float::<f32>(json).ok_or_else(wrong)?.to_le_bytes()),
-            (Type::Double, _) => self
-                .out
-                .extend(self.float::<f64>(json).ok_or_else(wrong)?.to_le_bytes()),
+            (Type::Long, Shape::Number) => self.long(integer(json).ok_or_else(wrong_type)?),
+            (Type::Float, _) => self.out.extend(
+                self.float::<f32>(json)
+                    .ok_or_else(wrong_type)?
+                    .to_le_bytes(),
+            ),
+            (Type::Double, _) => self.out.extend(
+                self.float::<f64>(json)
+                    .ok_or_else(wrong_type)?
+                    .to_le_bytes(),
+            ),
             (Type::String, Shape::String) => self.sized(read::<String>(json)?.as_bytes()),
             (Type::Bytes(content), _) => {
                 self.bytes(json, *content).map(|bytes| self.sized(&bytes))?
@@ -77,13 +83,17 @@ impl<'a> Encoder<'a> {
                 },
                 Shape::String,
             ) => {
-                let unknown = || {
+                let unknown_symbol = || {
                     mismatch(
                         &format!("one of {}", list(symbols.iter().map(String::as_str))),
                         json,
                     )
                 };
-                self.long(*positions.get(&read::<String>(json)?).ok_or_else(unknown)? as i64);
+                self.long(
+                    *positions
+                        .get(&read::<String>(json)?)
+                        .ok_or_else(unknown_symbol)? as i64,
+                );
             }
             (
                 Type::Record {
@@ -98,7 +108,7 @@ impl<'a> Encoder<'a> {
                 self.begin_block(items.len());
                 for (index, item) in items.iter().enumerate() {
                     self.value(*id, item.get(), depth + 1)
-                        .map_err(|fault| fault.in_item(index))?;
+                        .map_err(|error| error.in_item(index))?;
                 }
                 self.long(0);
             }
@@ -110,12 +120,12 @@ impl<'a> Encoder<'a> {
                 for (key, value) in entries {
                     self.sized(key.as_bytes());
                     self.value(*id, value.get(), depth + 1)
-                        .map_err(|fault| fault.in_field(&key))?;
+                        .map_err(|error| error.in_field(&key))?;
                 }
                 self.long(0);
             }
-            (Type::Union(union), _) => self.union(union, json, depth)?.ok_or_else(wrong)?,
-            _ => return Err(wrong()),
+            (Type::Union(union), _) => self.union(union, json, depth)?.ok_or_else(wrong_type)?,
+            _ => return Err(wrong_type()),
         }
         Ok(())
     }
@@ -125,9 +135,9 @@ impl<'a> Encoder<'a> {
             .default
             .as_ref()
             .ok_or("is missing, and has no default")?;
-        let outer = std::mem::replace(&mut self.is_in_default, true);
+        let was_in_default = std::mem::replace(&mut self.is_in_default, true);
         let result = self.value(field.id, default, depth);
-        self.is_in_default = outer;
+        self.is_in_default = was_in_default;
         self.spend(0)?;
         result.map_err(|_| {
             format!(
@@ -147,6 +157,7 @@ impl<'a> Encoder<'a> {
         self.out.push(zigzag as u8);
     }
 
+    /// Writes bytes with their length before them.
     pub fn sized(&mut self, bytes: &[u8]) {
         self.long(bytes.len() as i64);
         self.out.extend(bytes);
@@ -168,13 +179,13 @@ impl<'a> Encoder<'a> {
     fn record(
         &mut self,
         fields: &[Field],
-        known: &Positions,
+        positions: &Positions,
         members: &Members,
         depth: usize,
     ) -> Result<(), ValueError> {
         if let Some(unknown) = members
             .keys()
-            .find(|&key| !known.contains_key(key) && !self.is_in_default)
+            .find(|&key| !positions.contains_key(key) && !self.is_in_default)
         {
             let names = list(fields.iter().map(|field| field.name.as_str()));
             return Err(
@@ -187,17 +198,20 @@ impl<'a> Encoder<'a> {
                 Some(member) => self.value(field.id, member.get(), depth),
                 None => self.default_of(field, depth),
             }
-            .map_err(|fault| fault.in_field(&field.name))
+            .map_err(|error| error.in_field(&field.name))
         })
     }
 
-    /// Gives `None` if no branch has the value's shape.
+    /// Encodes a union's value, with or without a label such as `{"string": …}`. Returns `None` if
+    /// no branch has the value's shape.
     fn union(&mut self, union: &Union, json: &str, depth: usize) -> Result<Option<()>, ValueError> {
         let shape = match Shape::of(json) {
-            // "NaN" and the bytes of a decimal are strings.
+            // A string may also be meant for a numeric branch, as "NaN" or as the bytes of a
+            // decimal.
             Shape::String if union.by_shape[Shape::String as usize].is_empty() => Shape::Number,
             shape => shape,
         };
+
         let may_have_label = shape == Shape::Object && !self.is_in_default;
         if may_have_label
             && let [(label, value)] = &Vec::from_iter(read::<Members>(json)?)[..]
@@ -205,24 +219,27 @@ impl<'a> Encoder<'a> {
         {
             return self.branch(union, position, value.get(), depth).map(Some);
         }
+
         let candidates = match &union.by_shape[shape as usize][..] {
             _ if self.is_in_default => (0..union.branches.len()).collect(),
             &[only] => return self.branch(union, only, json, depth).map(Some),
             several => several.to_vec(),
         };
         self.spend(candidates.len())?;
+
+        // Try each candidate. If none fits, report the error of the one that wrote the most bytes.
         let mut chosen = None;
         let mut closest: Option<(usize, ValueError)> = None;
         for position in candidates {
             let label = self.types[union.branches[position]].label();
             let start = self.out.len();
-            if let Err(fault) = self.branch(union, position, json, depth) {
-                self.spend(256 + fault.path.len() + fault.reason.len())?;
+            if let Err(error) = self.branch(union, position, json, depth) {
+                self.spend(256 + error.path.len() + error.reason.len())?;
                 let progress = self.out.len() - start;
                 self.out.truncate(start);
                 closest = closest
                     .filter(|(best, _)| *best >= progress)
-                    .or(Some((progress, fault)));
+                    .or(Some((progress, error)));
             } else if !may_have_label {
                 return Ok(Some(()));
             } else if let Some(first) = chosen.replace(label) {
@@ -233,8 +250,9 @@ impl<'a> Encoder<'a> {
                 .into());
             }
         }
+
         match closest {
-            Some((_, fault)) if chosen.is_none() => Err(fault),
+            Some((_, error)) if chosen.is_none() => Err(error),
             _ => Ok(chosen.map(drop)),
         }
     }

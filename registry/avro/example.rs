@@ -1,5 +1,5 @@
-//! A value for a user to fill in. It is written in binary and decoded, so it looks like any other
-//! record.
+//! Makes an example value for a user to fill in. It is written in binary and then decoded, so that
+//! it looks like any other record.
 
 use super::Schema;
 use super::decimal::Content;
@@ -14,7 +14,7 @@ const DETAILED_VALUES_MAX: usize = 500;
 pub fn example(schema: &Schema) -> Option<String> {
     let mut example = Example {
         encoder: Encoder::new(&schema.types, 0),
-        open: Vec::new(),
+        ancestors: Vec::new(),
         values: 0,
     };
     example.value(schema.root)?;
@@ -24,27 +24,27 @@ pub fn example(schema: &Schema) -> Option<String> {
 struct Example<'a> {
     encoder: Encoder<'a>,
     /// The types around the current one.
-    open: Vec<Id>,
+    ancestors: Vec<Id>,
     values: usize,
 }
 
 impl Example<'_> {
-    /// Fails for a type inside itself.
+    /// Writes an example of a type. Returns `None` if the type is nested in itself.
     fn value(&mut self, id: Id) -> Option<()> {
         self.encoder.spend(256).ok()?;
-        if self.open.contains(&id) || self.open.len() > DEPTH_MAX {
+        if self.ancestors.contains(&id) || self.ancestors.len() > DEPTH_MAX {
             return None;
         }
         self.values += 1;
-        self.open.push(id);
+        self.ancestors.push(id);
         let result = self.write(&self.encoder.types[id]);
-        self.open.pop();
+        self.ancestors.pop();
         result
     }
 
-    fn write(&mut self, of: &Type) -> Option<()> {
+    fn write(&mut self, value_type: &Type) -> Option<()> {
         let is_detailed = self.values < DETAILED_VALUES_MAX;
-        let zeros = match of {
+        let zeros = match value_type {
             Type::Null => 0,
             Type::Float => 4,
             Type::Double => 8,
@@ -56,7 +56,7 @@ impl Example<'_> {
             Type::Array(id) | Type::Map(id) if is_detailed => {
                 self.attempt(|this| {
                     this.encoder.long(1);
-                    if matches!(of, Type::Map(_)) {
+                    if matches!(value_type, Type::Map(_)) {
                         this.encoder.sized(b"key");
                     }
                     this.value(*id)
@@ -65,7 +65,7 @@ impl Example<'_> {
             }
             Type::Record { fields, .. } => {
                 return fields.iter().try_for_each(|field| {
-                    self.attempt(|this| this.encoder.default_of(field, this.open.len()).ok())
+                    self.attempt(|this| this.encoder.default_of(field, this.ancestors.len()).ok())
                         .or_else(|| self.value(field.id))
                 });
             }
@@ -93,6 +93,7 @@ impl Example<'_> {
         Some(())
     }
 
+    /// Calls `write`, and removes its output if it fails.
     fn attempt(&mut self, write: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
         let start = self.encoder.out.len();
         let result = write(self);

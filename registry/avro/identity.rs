@@ -1,5 +1,5 @@
-//! What is equal for the schemas that Java prints alike, whether their types are references or
-//! written out.
+//! A schema's identity: a text that is equal for the schemas that Java prints alike, whether their
+//! types come from references or are written out.
 
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -28,21 +28,23 @@ pub fn identity(mut sources: Vec<Value>) -> String {
         used.clear();
         flatten(source, &mut used, &mut definitions);
     }
-    let mut reached = Map::new();
+
+    let mut reachable = Map::new();
     while let Some(name) = used.pop() {
-        if let Some((definition, more)) = definitions.remove(&name) {
-            reached.insert(name, definition);
-            used.extend(more);
+        if let Some((definition, its_uses)) = definitions.remove(&name) {
+            reachable.insert(name, definition);
+            used.extend(its_uses);
         }
     }
     format!(
         "{}{}",
         sources.pop().unwrap_or_default(),
-        Value::from(reached)
+        Value::from(reachable)
     )
 }
 
-/// Replaces each definition by its name.
+/// Replaces each named type's definition by its name, and moves it to `definitions`. Adds the names
+/// that the schema uses to `used`.
 fn flatten(schema: &mut Value, used: &mut Vec<String>, definitions: &mut Definitions) {
     let object = match schema {
         Value::String(name) => return used.push(name.clone()),
@@ -54,7 +56,8 @@ fn flatten(schema: &mut Value, used: &mut Vec<String>, definitions: &mut Definit
         Value::Object(object) => object,
         _ => return,
     };
-    let own: &[&str] = match object.get("type").and_then(Value::as_str) {
+
+    let own_attributes: &[&str] = match object.get("type").and_then(Value::as_str) {
         Some("record" | "error") => &["name", "doc", "aliases", "fields"],
         Some("enum") => &["name", "doc", "aliases", "symbols"],
         Some("fixed") => &["name", "doc", "aliases", "size"],
@@ -62,27 +65,33 @@ fn flatten(schema: &mut Value, used: &mut Vec<String>, definitions: &mut Definit
         Some("map") => &["values"],
         _ => &[],
     };
-    object.retain(|key, _| own.contains(&key.as_str()) || !RESERVED.contains(&key.as_str()));
+    object.retain(|key, _| {
+        own_attributes.contains(&key.as_str()) || !RESERVED.contains(&key.as_str())
+    });
+
     if let Some(name) = object
         .get("name")
         .and_then(Value::as_str)
         .map(str::to_owned)
     {
-        let mut inner = Vec::new();
+        let mut used_by_fields = Vec::new();
         let fields = object
             .get_mut("fields")
             .and_then(Value::as_array_mut)
             .into_iter()
             .flatten();
         for child in fields.filter_map(|field| field.get_mut("type")) {
-            flatten(child, &mut inner, definitions);
+            flatten(child, &mut used_by_fields, definitions);
         }
         definitions.insert(
             name.clone(),
-            (std::mem::replace(schema, name.as_str().into()), inner),
+            (
+                std::mem::replace(schema, name.as_str().into()),
+                used_by_fields,
+            ),
         );
         used.push(name);
-    } else if let Some(child) = own.first().and_then(|key| object.get_mut(*key)) {
+    } else if let Some(child) = own_attributes.first().and_then(|key| object.get_mut(*key)) {
         flatten(child, used, definitions);
     } else if object.len() == 1 {
         *schema = schema["type"].take();

@@ -54,7 +54,7 @@ impl Format for Schema {
         } else {
             bytes
         };
-        decode::decode(self, bytes).map_err(|fault| fault.sentence(self))
+        decode::decode(self, bytes).map_err(|error| error.sentence(self))
     }
 
     fn encode(&self, json: &str, payload: Payload) -> Result<Vec<u8>, String> {
@@ -62,10 +62,11 @@ impl Format for Schema {
         let mut encoder = encode::Encoder::new(&self.types, json.len());
         encoder
             .value(self.root, json.trim(), 0)
-            .map_err(|fault| fault.sentence(self))?;
+            .map_err(|error| error.sentence(self))?;
         if self.omits_length(payload) {
-            let last = encoder.out.iter().take_while(|&&byte| byte >= 0x80).count();
-            encoder.out.drain(..=last);
+            // Remove the length, a varint that ends with the first byte below 0x80.
+            let continuation_bytes = encoder.out.iter().take_while(|&&byte| byte >= 0x80).count();
+            encoder.out.drain(..=continuation_bytes);
         }
         Ok(encoder.out)
     }
@@ -81,12 +82,14 @@ impl Schema {
         defaults::warnings(&self.types)
     }
 
-    /// If the whole schema is `bytes`, Confluent's clients write them directly after the id.
+    /// True if the value has no length prefix. If the whole schema is `bytes`, Confluent's clients
+    /// write the bytes directly after the id.
     fn omits_length(&self, payload: Payload) -> bool {
         payload.has_indexes && matches!(self.types[self.root], Type::Bytes(_))
     }
 
-    /// The first part of paths. It is empty for a type without a name.
+    /// The root type's name, with which the paths in errors begin. It is empty for a type without a
+    /// name.
     fn name(&self) -> &str {
         self.types[self.root]
             .name()

@@ -1,5 +1,5 @@
-//! Parses a schema with apache-avro, and joins the result with the attributes that its outline
-//! lacks.
+//! Parses a schema's outline (see `canonical`) with apache-avro, and adds the attributes that the
+//! outline lacks from the source.
 
 use super::Schema;
 use super::canonical::Rewriter;
@@ -15,6 +15,7 @@ use std::collections::BTreeMap;
 
 pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
     JavaNames::install();
+
     let mut rewriter = Rewriter::default();
     let mut sources = Vec::new();
     let mut fields = Vec::new();
@@ -28,19 +29,22 @@ pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
         fields.push(field);
         sources.push(source);
     }
-    // As fields of one record, the schemas are parsed in order. `parse_list` takes the order of a
-    // hash map.
-    let mut all = json!({ "type": "record", "name": "tabmq.Schemas" });
-    all["fields"] = fields.into();
-    let all = Parsed::parse(all)
+
+    // Wrap the schemas as the fields of one record, so that they are parsed in order. apache-avro's
+    // `parse_list` would take them in the order of a hash map.
+    let mut wrapper = json!({ "type": "record", "name": "tabmq.Schemas" });
+    wrapper["fields"] = fields.into();
+    let wrapper = Parsed::parse(wrapper)
         .map_err(|e| format!("{}.", excerpt(&e.to_string()).trim_end_matches('.')))?;
+
     let mut graph = Graph::default();
     let mut root = 0;
-    if let Parsed::Record(all) = &all {
-        for (field, source) in all.fields.iter().zip(&sources) {
+    if let Parsed::Record(wrapper) = &wrapper {
+        for (field, source) in wrapper.fields.iter().zip(&sources) {
             root = graph.add(&field.schema, source)?;
         }
     }
+
     let source = &sources[imports.len()];
     let is_primitive = source.is_string() && graph.types[root].name().is_none();
     let text = if is_primitive {
@@ -60,6 +64,7 @@ pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
 #[derive(Default)]
 struct Graph<'a> {
     types: Vec<Type>,
+    /// Each named type with the source that defines it, by its full name.
     named: BTreeMap<&'a str, (Id, &'a Value)>,
 }
 
@@ -67,12 +72,14 @@ impl<'a> Graph<'a> {
     fn add(&mut self, parsed: &'a Parsed, source: &'a Value) -> Result<Id, String> {
         if let Some(name) = parsed.name() {
             match self.named.get(name.as_ref()) {
-                // Two references may both contain a type.
+                // A type may be named again, and two imported schemas may both define it in the
+                // same way.
                 Some(&(id, first)) if source.is_string() || source == first => return Ok(id),
                 Some(_) => return Err(format!("The type {name} is defined twice.")),
                 None => self.named.insert(name.as_ref(), (self.types.len(), source)),
             };
         }
+
         let name = |full: &apache_avro::schema::Name| Name {
             full: full.clone(),
             aliases: aliases(source),
@@ -130,8 +137,10 @@ impl<'a> Graph<'a> {
                 ));
             }
         };
+
         let added_id = self.types.len();
         self.types.push(added);
+
         // Fields come after their record, since they may refer to it.
         if let Parsed::Record(record) = parsed {
             for (at, field) in record.fields.iter().enumerate() {
@@ -162,8 +171,8 @@ fn aliases(source: &Value) -> Vec<String> {
         .collect()
 }
 
-/// Java accepts the letters of every script. Before 1.12 it accepted any namespace, and many have
-/// hyphens.
+/// Validates names as Java does. Java accepts the letters of every script. Before Avro 1.12 it
+/// accepted any namespace, so many namespaces have hyphens.
 struct JavaNames;
 
 impl JavaNames {

@@ -13,7 +13,8 @@ pub struct Search<'a> {
     path: Vec<&'a str>,
     /// The types that were or are being compared. Comparing them again would find no new problem.
     seen: BTreeSet<Vec<usize>>,
-    /// `seen` in the order of insertion.
+    /// The entries of `seen` in the order of their insertion, so that `take_since` can remove the
+    /// latest.
     trail: Vec<Vec<usize>>,
     steps: usize,
 }
@@ -25,6 +26,7 @@ pub struct Mark {
 }
 
 impl<'a> Search<'a> {
+    /// Counts steps of work, and fails above the limit.
     pub fn spend(&mut self, steps: usize) -> Result<(), String> {
         self.steps = self.steps.saturating_add(steps);
         if self.steps > STEPS_MAX {
@@ -34,7 +36,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Whether these types still need to be compared.
+    /// Marks these types as seen, and returns true if they still need to be compared.
     pub fn is_new(&mut self, types: Vec<usize>) -> bool {
         let is_new = !self.is_full() && self.seen.insert(types.clone());
         if is_new {
@@ -50,7 +52,8 @@ impl<'a> Search<'a> {
     /// Goes one level down. `name` is a field's name, `[]` or empty.
     pub fn enter(&mut self, name: &'a str) -> Result<(), String> {
         self.path.push(name);
-        // One level of data takes several of the schema, such as a field, a union and a reference.
+        // One level of data takes several levels of the schema, such as a field, a union and a
+        // reference.
         if self.path.len() > 4 * DEPTH_MAX {
             return Err("The schemas are nested too deeply to compare.".into());
         }

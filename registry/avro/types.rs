@@ -50,20 +50,21 @@ pub struct Field {
     pub name: String,
     pub aliases: Vec<String>,
     pub id: Id,
-    /// JSON, which need not fit the type.
+    /// The default value as JSON. It need not fit the type.
     pub default: Option<String>,
 }
 
 #[derive(Default)]
 pub struct Union {
     pub branches: Vec<Id>,
+    /// The position of each branch, by its `Type::label`.
     pub by_label: Positions,
     /// For each `Shape`, the positions of its branches. Those that keep a value most exactly come
     /// first.
     pub by_shape: [Vec<usize>; 6],
 }
 
-/// A type of JSON.
+/// The type of a JSON value.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Shape {
     Null,

@@ -75,6 +75,7 @@ const BOUNDS: [[&str; 4]; 13] = [
     ],
 ];
 
+/// Reports each bound of the reader that does not follow from the writer's bounds.
 pub fn compare(reader: &Node, case: &Case, search: &mut Search) {
     let kind = if case.kind == "integer" {
         "number"
@@ -85,36 +86,47 @@ pub fn compare(reader: &Node, case: &Case, search: &mut Search) {
         let Some(bound) = reader.plain.get(keyword).filter(|_| kind == applies_to) else {
             continue;
         };
+
         let written = |key: &'static str| {
             case.parts
                 .iter()
                 .filter_map(move |part| part.plain.get(key))
         };
-        let has = |key, orders: &[Ordering]| {
-            written(key).any(|other| orders.contains(&order(other, bound)))
+        let has_bound = |key, orders: &[Ordering]| {
+            written(key).any(|written_bound| orders.contains(&order(written_bound, bound)))
         };
-        let holds = match keyword {
-            "pattern" | "uniqueItems" => written(keyword).any(|other| other == bound),
-            "multipleOf" => written(keyword).any(|other| is_multiple(other, bound)),
-            "minimum" => {
-                has(keyword, &[Greater, Equal]) || has("exclusiveMinimum", &[Greater, Equal])
+        let is_implied = match keyword {
+            "pattern" | "uniqueItems" => {
+                written(keyword).any(|written_bound| written_bound == bound)
             }
-            "maximum" => has(keyword, &[Less, Equal]) || has("exclusiveMaximum", &[Less, Equal]),
-            "exclusiveMinimum" => has(keyword, &[Greater, Equal]) || has("minimum", &[Greater]),
-            "exclusiveMaximum" => has(keyword, &[Less, Equal]) || has("maximum", &[Less]),
-            _ if keyword.starts_with("min") => *bound == 0 || has(keyword, &[Greater, Equal]),
-            _ => has(keyword, &[Less, Equal]),
+            "multipleOf" => written(keyword).any(|written_bound| is_multiple(written_bound, bound)),
+            "minimum" => {
+                has_bound(keyword, &[Greater, Equal])
+                    || has_bound("exclusiveMinimum", &[Greater, Equal])
+            }
+            "maximum" => {
+                has_bound(keyword, &[Less, Equal]) || has_bound("exclusiveMaximum", &[Less, Equal])
+            }
+            "exclusiveMinimum" => {
+                has_bound(keyword, &[Greater, Equal]) || has_bound("minimum", &[Greater])
+            }
+            "exclusiveMaximum" => {
+                has_bound(keyword, &[Less, Equal]) || has_bound("maximum", &[Less])
+            }
+            _ if keyword.starts_with("min") => *bound == 0 || has_bound(keyword, &[Greater, Equal]),
+            _ => has_bound(keyword, &[Less, Equal]),
         };
-        if !holds {
-            let (code, other) = match written(keyword).next() {
-                Some(other) => (tightened, excerpt(&other.to_string())),
+
+        if !is_implied {
+            let (code, written_bound) = match written(keyword).next() {
+                Some(written_bound) => (tightened, excerpt(&written_bound.to_string())),
                 None => (added, "none".into()),
             };
             let bound = excerpt(&bound.to_string());
             search.report(
                 code,
                 "",
-                format!("The reader's {keyword} is {bound}, but the writer has {other}."),
+                format!("The reader's {keyword} is {bound}, but the writer has {written_bound}."),
             );
         }
     }
@@ -131,7 +143,7 @@ fn order(a: &Value, b: &Value) -> Ordering {
     }
 }
 
-/// Both numbers are positive.
+/// True if `number` is a multiple of `factor`. Both must be positive.
 fn is_multiple(number: &Value, factor: &Value) -> bool {
     if let Some((number, factor)) = integer(number).zip(integer(factor)) {
         return number % factor == 0;

@@ -12,16 +12,17 @@ use crate::format::Problem;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// A reader's group of these keywords is compatible only if the writer has the same.
+/// Groups of keywords whose meaning is not analysed. If the reader has such a group, it is
+/// compatible only if the writer has an equal one.
 const OPAQUE: [&[&str]; 4] = [
     &["not"],
     &["if", "then", "else"],
     &["contains", "minContains", "maxContains"],
     &["$ref"],
 ];
-/// These depend on all their siblings, so none of those may change.
+/// These keywords depend on all their siblings, so none of the siblings may change.
 const UNEVALUATED: [&str; 2] = ["unevaluatedProperties", "unevaluatedItems"];
-/// The targets of these are not known.
+/// The targets of these references are only known while a value is validated.
 const DYNAMIC: [&str; 2] = ["$dynamicRef", "$recursiveRef"];
 
 pub fn problems(reader: &Schema, writer: &Schema) -> Result<Vec<Problem>, String> {
@@ -45,7 +46,7 @@ pub struct Case<'a, 'b> {
     ids: &'b [Id],
     pub parts: &'b [&'a Node],
     pub kind: &'static str,
-    /// The only value, with its JSON.
+    /// The case's only value, with its JSON, if the writer has an `enum` or a `const`.
     pub value: Option<(&'a String, &'a Value)>,
 }
 
@@ -53,17 +54,19 @@ impl<'a> Comparison<'a> {
     /// Checks that `reader` accepts the values that all of `writers` accept.
     pub fn compare(&mut self, name: &'a str, reader: Id, writers: &[Id]) -> Result<(), String> {
         self.search.enter(name)?;
-        if self.search.is_new([&[reader], writers].concat()) && !self.is_among(reader, writers)? {
-            self.split(reader, writers)?;
+        if self.search.is_new([&[reader], writers].concat()) && !self.equals_any(reader, writers)? {
+            self.compare_cases(reader, writers)?;
         }
         self.search.leave();
         Ok(())
     }
 
-    /// Tries each choice from the writer's unions, until one has problems.
-    fn split(&mut self, reader: Id, writers: &[Id]) -> Result<(), String> {
-        let known = self.search.problems.len();
-        // The parts that are chosen, and the lists from each of which one more must be chosen.
+    /// Splits the writer into cases, one for each choice of its unions' branches, and checks them
+    /// until one has problems.
+    fn compare_cases(&mut self, reader: Id, writers: &[Id]) -> Result<(), String> {
+        let problems_before = self.search.problems.len();
+        // Each entry has the parts that are chosen so far, and the open choices. A choice is a list
+        // of nodes, of which one must be taken.
         let mut pending = vec![(
             Vec::new(),
             Vec::from_iter(writers.iter().map(|&id| vec![id])),
@@ -87,6 +90,8 @@ impl<'a> Comparison<'a> {
                 }
                 continue;
             }
+
+            // Nothing is left to choose. Each value of an enum is a case, or else each type.
             let parts = Vec::from_iter(ids.iter().map(|&id| &self.writers[id]));
             let cases = match parts.iter().find_map(|part| part.values.as_ref()) {
                 Some(values) => values
@@ -107,9 +112,9 @@ impl<'a> Comparison<'a> {
                     .iter()
                     .all(|part| part.allows(kind) && case.is_listed_by(part))
                 {
-                    self.cover(reader, &case)?;
+                    self.check_case(reader, &case)?;
                 }
-                if self.search.problems.len() > known {
+                if self.search.problems.len() > problems_before {
                     return Ok(());
                 }
             }
@@ -117,7 +122,8 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    fn cover(&mut self, id: Id, case: &Case<'a, '_>) -> Result<(), String> {
+    /// Checks that the reader's node `id` accepts all values of a case.
+    fn check_case(&mut self, id: Id, case: &Case<'a, '_>) -> Result<(), String> {
         let reader = &self.readers[id];
         self.search.enter("")?;
         self.search.spend(
@@ -125,6 +131,7 @@ impl<'a> Comparison<'a> {
                 .iter()
                 .fold(reader.cost, |sum, part| sum + 1 + part.cost),
         )?;
+
         if !reader.allows(case.kind) {
             let is_narrowed = TYPES
                 .iter()
@@ -148,7 +155,7 @@ impl<'a> Comparison<'a> {
                 .map_or_else(|| format!("any {}", case.kind), |(json, _)| excerpt(json));
             let message = format!("The writer allows {value}, but the reader's enum does not.");
             self.search.report("ENUM_ARRAY_NARROWED", "", message);
-        } else if case.value.is_some() || !self.is_among(id, case.ids)? {
+        } else if case.value.is_some() || !self.equals_any(id, case.ids)? {
             bounds::compare(reader, case, &mut self.search);
             match case.kind {
                 "object" => self.object(reader, case.parts)?,
@@ -157,22 +164,29 @@ impl<'a> Comparison<'a> {
             }
             reader
                 .all("allOf")
-                .try_for_each(|(_, part)| self.cover(part, case))?;
+                .try_for_each(|(_, part)| self.check_case(part, case))?;
             UNIONS
                 .iter()
-                .try_for_each(|union| self.union(reader, union, case))?;
-            self.opaque(reader, case)?;
+                .try_for_each(|union| self.check_union(reader, union, case))?;
+            self.check_opaque(reader, case)?;
         }
         self.search.leave();
         Ok(())
     }
 
-    fn union(&mut self, reader: &Node, keyword: &str, case: &Case<'a, '_>) -> Result<(), String> {
+    /// Checks that a branch of the reader's union accepts the case. If none does, reports the
+    /// problems of the closest branch.
+    fn check_union(
+        &mut self,
+        reader: &Node,
+        keyword: &str,
+        case: &Case<'a, '_>,
+    ) -> Result<(), String> {
         if !reader.has(keyword) {
             return Ok(());
         }
-        // Most branches are unchanged, which is cheap to see, unless it is repeated for each value
-        // of an enum.
+        // Most branches are unchanged, so look for an equal one first. That is cheap, except for an
+        // enum with several values, where the search would be repeated for each.
         if case
             .parts
             .iter()
@@ -180,13 +194,15 @@ impl<'a> Comparison<'a> {
             .all(|values| values.len() == 1)
         {
             for (_, branch) in reader.all(keyword) {
-                if self.is_among(branch, case.ids)? {
+                if self.equals_any(branch, case.ids)? {
                     return Ok(());
                 }
             }
         }
+
         let mut closest: Vec<Problem> = Vec::new();
-        // The branch that was meant probably has the right type, and the fewest problems.
+        // The branch that was meant probably fails at the deepest path, has the fewest problems,
+        // and has the right type.
         let distance = |problems: &[Problem]| {
             let depth = problems[0].path.matches(['.', '[']).count();
             (
@@ -197,7 +213,7 @@ impl<'a> Comparison<'a> {
         };
         for (_, branch) in reader.all(keyword) {
             let mark = self.search.mark();
-            self.cover(branch, case)?;
+            self.check_case(branch, case)?;
             let problems = self.search.take_since(mark);
             if problems.is_empty() {
                 return Ok(());
@@ -210,7 +226,9 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    fn opaque(&mut self, reader: &Node, case: &Case) -> Result<(), String> {
+    /// Reports the reader's keywords that are not analysed, unless the writer is known to have
+    /// equal ones.
+    fn check_opaque(&mut self, reader: &Node, case: &Case) -> Result<(), String> {
         let mut changed = Vec::from_iter(
             UNEVALUATED
                 .into_iter()
@@ -231,6 +249,7 @@ impl<'a> Comparison<'a> {
             }
             changed.push(group[0]);
         }
+
         for keyword in changed {
             let message = format!(
                 "The registry cannot tell whether the reader's \"{keyword}\" allows the writer's values."
@@ -240,7 +259,7 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    fn is_among(&mut self, reader: Id, writers: &[Id]) -> Result<bool, String> {
+    fn equals_any(&mut self, reader: Id, writers: &[Id]) -> Result<bool, String> {
         writers.iter().try_fold(false, |found, &writer| {
             Ok(found || self.are_equal(vec![(reader, writer)])?)
         })
@@ -272,6 +291,7 @@ impl<'a> Comparison<'a> {
             {
                 return Ok(false);
             }
+
             for (read, written) in reader.children.values().zip(writer.children.values()) {
                 if !read.keys().eq(written.keys()) {
                     return Ok(false);

@@ -1,5 +1,5 @@
-//! A value for a user to fill in. It has the schema's properties and types, but may violate its
-//! bounds.
+//! Makes an example value for a user to fill in. It has the schema's properties and types, but may
+//! violate its bounds.
 
 use super::Schema;
 use super::graph::{Id, Node, TYPES, UNIONS, type_bit};
@@ -11,7 +11,7 @@ const LEVELS_MAX: usize = 20;
 pub fn example(schema: &Schema) -> String {
     let json = Example {
         nodes: &schema.nodes,
-        open: Vec::new(),
+        ancestors: Vec::new(),
         bytes: 0,
     }
     .value(schema.root);
@@ -22,19 +22,22 @@ pub fn example(schema: &Schema) -> String {
 struct Example<'a> {
     nodes: &'a [Node],
     /// The nodes around the current one.
-    open: Vec<Id>,
+    ancestors: Vec<Id>,
     bytes: usize,
 }
 
 impl Example<'_> {
     fn value(&mut self, id: Id) -> Option<String> {
         self.bytes += 4;
-        if self.bytes > BYTES_MAX || self.open.len() > LEVELS_MAX || self.open.contains(&id) {
+        if self.bytes > BYTES_MAX
+            || self.ancestors.len() > LEVELS_MAX
+            || self.ancestors.contains(&id)
+        {
             return None;
         }
-        self.open.push(id);
+        self.ancestors.push(id);
         let json = self.write(&self.nodes[id]);
-        self.open.pop();
+        self.ancestors.pop();
         json
     }
 
@@ -70,6 +73,8 @@ impl Example<'_> {
     /// Merges the node's properties with those of its parts, unless a part has another type.
     fn object(&mut self, node: &Node) -> Option<String> {
         let mut members = Vec::new();
+
+        // Of each union, take the first branch, or the second if the first only allows null.
         let choices = UNIONS.map(|union| {
             node.all(union)
                 .take(2)
@@ -82,6 +87,7 @@ impl Example<'_> {
                 json => return Some(json),
             }
         }
+
         for (name, id) in node.all("properties") {
             self.bytes += name.len();
             members.extend(

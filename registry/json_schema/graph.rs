@@ -20,12 +20,13 @@ pub struct Node {
     pub excluded: u8,
     /// The values of `enum` or `const`, by their JSON.
     pub values: Option<Map<String, Value>>,
-    /// The required properties, by the one whose presence requires them, if any.
+    /// The required properties. The key is the property whose presence requires them, or `None` if
+    /// they are always required.
     pub required: BTreeMap<Option<String>, BTreeSet<String>>,
     /// The other keywords that hold no schemas.
     pub plain: Map<String, Value>,
-    /// Subschemas by keyword and name. The name is empty for a single one, and `item_name` in a
-    /// list.
+    /// The subschemas, by keyword and name. The name is empty if the keyword holds a single schema,
+    /// and comes from `item_name` if it holds a list.
     pub children: BTreeMap<&'static str, BTreeMap<String, Id>>,
     pub default: Option<String>,
     /// The steps that it takes to compare the node without its children.
@@ -37,6 +38,7 @@ impl Node {
         type_bit(kind) & !self.excluded != 0
     }
 
+    /// True for the schema `false`, which allows no value.
     pub fn is_false(&self) -> bool {
         self.excluded == u8::MAX
     }
@@ -49,6 +51,7 @@ impl Node {
         self.children.get(keyword)?.get(name).copied()
     }
 
+    /// The subschemas of a keyword, with their names.
     pub fn all<'a>(&'a self, keyword: &str) -> impl Iterator<Item = (&'a str, Id)> + use<'a> {
         self.children
             .get(keyword)
@@ -57,6 +60,7 @@ impl Node {
             .map(|(name, &id)| (name.as_str(), id))
     }
 
+    /// Adds a subschema.
     pub fn adopt(&mut self, keyword: &'static str, name: String, child: Id) {
         self.cost += 1 + name.len() / 64;
         self.children
@@ -71,7 +75,7 @@ pub fn item_name(index: usize) -> String {
     format!("{index:06}")
 }
 
-/// 0 for an unknown type.
+/// The type's bit in `Node::excluded`, or 0 for an unknown type.
 pub fn type_bit(kind: &str) -> u8 {
     TYPES
         .iter()

@@ -7,7 +7,8 @@ use super::pattern;
 use super::text::excerpt;
 use std::collections::BTreeSet;
 
-/// Confluent's codes for a member that only the reader restricts, and for one that it forbids.
+/// Confluent's two codes for a property or an item: the first if only the reader restricts it, and
+/// the second if the reader forbids it.
 type Codes = [&'static str; 2];
 const PROPERTY: Codes = [
     "PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL",
@@ -24,6 +25,8 @@ const ITEM: Codes = [
 const OTHER_ITEMS: Codes = ["ADDITIONAL_ITEMS_NARROWED", "ADDITIONAL_ITEMS_REMOVED"];
 
 impl<'a> Comparison<'a> {
+    /// Compares the reader's properties with those of an object that satisfies all of the writer's
+    /// `parts`.
     pub fn object(&mut self, reader: &'a Node, parts: &[&'a Node]) -> Result<(), String> {
         self.search.spend(reader.cost.saturating_mul(parts.len()))?;
         let mut names = BTreeSet::new();
@@ -32,9 +35,10 @@ impl<'a> Comparison<'a> {
         }
         names
             .into_iter()
-            .try_for_each(|name| self.property(name, reader, parts))?;
-        self.other_properties(reader, parts)?;
-        self.required(reader, parts);
+            .try_for_each(|name| self.compare_property(name, reader, parts))?;
+        self.compare_other_properties(reader, parts)?;
+        self.compare_required(reader, parts);
+
         for keyword in ["propertyNames", "dependentSchemas"] {
             for (name, read) in reader.all(keyword) {
                 self.compare(keyword, read, &children(parts, keyword, name))?;
@@ -43,6 +47,8 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
+    /// Compares the items of two arrays: each position of `prefixItems`, and then all further
+    /// items.
     pub fn array(&mut self, reader: &Node, parts: &[&Node]) -> Result<(), String> {
         let lengths = parts
             .iter()
@@ -55,7 +61,7 @@ impl<'a> Comparison<'a> {
             let item = |node: &&Node| node.child("prefixItems", &name).or(node.child("items", ""));
             if let Some(read) = item(&reader) {
                 let written = Vec::from_iter(parts.iter().filter_map(item));
-                self.member(
+                self.compare_member(
                     "[]",
                     read,
                     &written,
@@ -66,15 +72,16 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// A pattern that cannot be evaluated must do no harm, whether it matches the name or not.
-    fn property(
+    /// Compares one named property. If a pattern of `patternProperties` cannot be evaluated, the
+    /// schemas must be compatible whether it matches the name or not.
+    fn compare_property(
         &mut self,
         name: &'a str,
         reader: &'a Node,
         parts: &[&'a Node],
     ) -> Result<(), String> {
         let mut matching = BTreeSet::new();
-        let mut unknown = BTreeSet::new();
+        let mut undecided = BTreeSet::new();
         for (pattern, _) in parts
             .iter()
             .chain([&reader])
@@ -82,64 +89,75 @@ impl<'a> Comparison<'a> {
         {
             match pattern::is_match(pattern, name, &mut self.search)? {
                 Some(true) => _ = matching.insert(pattern),
-                None => _ = unknown.insert(pattern),
+                None => _ = undecided.insert(pattern),
                 Some(false) => {}
             }
         }
-        let choices = 2_usize.saturating_pow(unknown.len() as u32);
-        self.search.spend(choices.saturating_mul(1 + parts.len()))?;
-        let known = self.search.problems.len();
-        for choice in 0..choices {
-            let is_chosen = |at: usize| choice >> at & 1 == 1;
+
+        // Try each combination of matches. Bit `n` says whether undecided pattern `n` matches.
+        let combinations = 2_usize.saturating_pow(undecided.len() as u32);
+        self.search
+            .spend(combinations.saturating_mul(1 + parts.len()))?;
+        let problems_before = self.search.problems.len();
+        for combination in 0..combinations {
+            let is_chosen = |at: usize| combination >> at & 1 == 1;
             let matches = |pattern: &str| {
                 matching.contains(pattern)
-                    || unknown
+                    || undecided
                         .iter()
                         .position(|it| *it == pattern)
                         .is_some_and(is_chosen)
             };
             let written = self.schemas_of(name, parts, &matches)?;
             for read in self.schemas_of(name, &[reader], &matches)? {
-                self.member(name, read, &written, PROPERTY)?;
+                self.compare_member(name, read, &written, PROPERTY)?;
             }
-            if self.search.problems.len() > known {
+            if self.search.problems.len() > problems_before {
                 break;
             }
         }
         Ok(())
     }
 
-    /// The properties that neither schema names. Different patterns are assumed to overlap.
-    fn other_properties(&mut self, reader: &'a Node, parts: &[&'a Node]) -> Result<(), String> {
+    /// Compares the properties that neither schema names. Different patterns are assumed to
+    /// overlap.
+    fn compare_other_properties(
+        &mut self,
+        reader: &'a Node,
+        parts: &[&'a Node],
+    ) -> Result<(), String> {
         let writer = parts.iter().find(|part| part.has("additionalProperties"));
-        let rest = Vec::from_iter(writer.and_then(|part| part.child("additionalProperties", "")));
+        let additional =
+            Vec::from_iter(writer.and_then(|part| part.child("additionalProperties", "")));
         let patterns = reader
             .all("patternProperties")
             .map(|(pattern, id)| (Some(pattern), id));
+
         for (pattern, read) in patterns.chain(
             reader
                 .child("additionalProperties", "")
                 .map(|id| (None, id)),
         ) {
             let name = pattern.unwrap_or("*");
-            let same = pattern.map_or(Vec::new(), |pattern| {
+            let same_pattern = pattern.map_or(Vec::new(), |pattern| {
                 children(parts, "patternProperties", pattern)
             });
-            if !same.is_empty() {
-                self.member(name, read, &same, OTHER_PROPERTIES)?;
+            if !same_pattern.is_empty() {
+                self.compare_member(name, read, &same_pattern, OTHER_PROPERTIES)?;
                 continue;
             }
-            self.member(name, read, &rest, OTHER_PROPERTIES)?;
+            self.compare_member(name, read, &additional, OTHER_PROPERTIES)?;
             for (other, written) in writer.iter().flat_map(|part| part.all("patternProperties")) {
                 if pattern.is_some() || reader.child("patternProperties", other).is_none() {
-                    self.member(other, read, &[written], OTHER_PROPERTIES)?;
+                    self.compare_member(other, read, &[written], OTHER_PROPERTIES)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn required(&mut self, reader: &Node, parts: &[&Node]) {
+    /// Reports each property that the reader requires and the writer does not.
+    fn compare_required(&mut self, reader: &Node, parts: &[&Node]) {
         for (condition, names) in &reader.required {
             let written = parts
                 .iter()
@@ -169,8 +187,9 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// Compares a property or an item. If the content model is the cause of a problem, it says so.
-    fn member(
+    /// Compares a property or an item. If an open or closed content model causes problems, they are
+    /// replaced by one problem that names this cause.
+    fn compare_member(
         &mut self,
         name: &'a str,
         reader: Id,
@@ -197,6 +216,7 @@ impl<'a> Comparison<'a> {
         } else {
             return self.compare(name, reader, writers);
         };
+
         let mark = self.search.mark();
         self.compare(name, reader, writers)?;
         if !self.search.take_since(mark).is_empty() {

@@ -12,9 +12,9 @@ use std::rc::Rc;
 const NODES_MAX: usize = 50_000;
 const ADDRESS_BYTES_MAX: usize = 1000;
 /// The keywords that hold one schema, a list of schemas, and schemas by name.
-const SINGLES: &str = "items additionalProperties propertyNames contains not if then else unevaluatedItems unevaluatedProperties";
-const LISTS: &str = "allOf anyOf oneOf prefixItems";
-const MAPS: &str = "properties patternProperties dependentSchemas";
+const SCHEMA_KEYWORDS: &str = "items additionalProperties propertyNames contains not if then else unevaluatedItems unevaluatedProperties";
+const SCHEMA_LIST_KEYWORDS: &str = "allOf anyOf oneOf prefixItems";
+const SCHEMA_MAP_KEYWORDS: &str = "properties patternProperties dependentSchemas";
 
 pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
     let (text, source) = read_schema(text)?;
@@ -22,6 +22,7 @@ pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
         .iter()
         .map(|import| read_schema(import.text))
         .collect::<Result<Vec<_>, _>>()?;
+
     let mut builder = Builder::default();
     let root = builder.add(
         &source,
@@ -42,9 +43,11 @@ pub fn parse(text: &str, imports: &[Import]) -> Result<Schema, String> {
         ]);
         builder.add(root, &resource)?;
     }
+
     while let Some((id, reference, resource)) = builder.references.pop() {
         builder.resolve(id, reference, resource)?;
     }
+
     let nodes = builder.nodes;
     let mut is_checked = vec![false; nodes.len()];
     (0..nodes.len()).try_for_each(|id| check_cycles(&nodes, id, 0, &mut is_checked))?;
@@ -66,14 +69,18 @@ struct Resource<'a> {
 #[derive(Default)]
 struct Builder<'a> {
     nodes: Vec<Node>,
+    /// The node of each schema that was added, by the schema's address in memory.
     ids: BTreeMap<*const Value, Id>,
     resources: BTreeMap<String, Resource<'a>>,
-    /// By the root of their resource and their name.
+    /// The schemas that have an anchor, by the root of their resource and the anchor's name.
     anchors: BTreeMap<(*const Value, String), &'a Value>,
+    /// Each `$ref` that is not resolved yet, with its node and the resource that contains it.
     references: Vec<(Id, &'a str, Resource<'a>)>,
 }
 
 impl<'a> Builder<'a> {
+    /// Adds the nodes of a schema and its subschemas, unless they exist, and returns the schema's
+    /// node.
     fn add(&mut self, source: &'a Value, outer: &Resource<'a>) -> Result<Id, String> {
         let id = *self.ids.entry(source).or_insert(self.nodes.len());
         if id < self.nodes.len() {
@@ -82,6 +89,7 @@ impl<'a> Builder<'a> {
         if id == NODES_MAX {
             return Err(format!("The schema has more than {NODES_MAX} subschemas."));
         }
+
         self.nodes.push(Node {
             excluded: if *source == false { u8::MAX } else { 0 },
             ..Node::default()
@@ -96,6 +104,8 @@ impl<'a> Builder<'a> {
             )
         };
         let object = source.as_object().ok_or_else(no_schema)?;
+
+        // An `$id` begins a new resource, and an anchor names this schema within its resource.
         let mut resource = outer.clone();
         let (address, anchor) = split_fragment(id_of(source));
         if !address.is_empty() {
@@ -114,7 +124,9 @@ impl<'a> Builder<'a> {
         if !anchor.is_empty() {
             self.anchors.insert((resource.root, anchor.into()), source);
         }
+
         for (key, value) in object {
+            // Translate the keywords of older drafts to those of 2020-12.
             let keyword = match (key.as_str(), value) {
                 ("items", Value::Array(_)) => "prefixItems",
                 ("additionalItems", _) if source["items"].is_array() => "items",
@@ -130,12 +142,13 @@ impl<'a> Builder<'a> {
                     excerpt(&value.to_string())
                 )
             };
-            let among =
+            let keyword_in =
                 |keywords: &'static str| keywords.split(' ').find(|&known| known == keyword);
-            if let Some(keyword) = among(SINGLES) {
+
+            if let Some(keyword) = keyword_in(SCHEMA_KEYWORDS) {
                 let child = self.add(value, &resource)?;
                 self.nodes[id].adopt(keyword, String::new(), child);
-            } else if let Some(keyword) = among(LISTS) {
+            } else if let Some(keyword) = keyword_in(SCHEMA_LIST_KEYWORDS) {
                 let items = value
                     .as_array()
                     .filter(|items| !items.is_empty() || key == "items");
@@ -143,7 +156,7 @@ impl<'a> Builder<'a> {
                     let child = self.add(item, &resource)?;
                     self.nodes[id].adopt(keyword, item_name(index), child);
                 }
-            } else if let Some(keyword) = among(MAPS) {
+            } else if let Some(keyword) = keyword_in(SCHEMA_MAP_KEYWORDS) {
                 for (name, member) in value.as_object().ok_or_else(invalid)? {
                     if keyword == "dependentSchemas" && member.is_array() {
                         require(&mut self.nodes[id], Some(name.clone()), member)
@@ -167,6 +180,7 @@ impl<'a> Builder<'a> {
         Ok(id)
     }
 
+    /// Finds the target of a `$ref`, and adds it to the node's `allOf`.
     fn resolve(
         &mut self,
         id: Id,
@@ -195,6 +209,7 @@ impl<'a> Builder<'a> {
                 None => return Err(missing()),
             }
         }
+
         let fragment = percent_decoded(fragment).unwrap_or_else(|| fragment.into());
         let target = resource.root.pointer(&fragment);
         let target = target.or_else(|| self.anchors.get(&(resource.root, fragment)).copied());
@@ -204,13 +219,13 @@ impl<'a> Builder<'a> {
     }
 }
 
-/// Adds a keyword that holds no schema. It fails if the value is invalid.
+/// Adds a keyword that holds no schema. Returns `None` if its value is invalid.
 fn constrain(node: &mut Node, keyword: &str, value: &Value) -> Option<()> {
-    let alone = std::slice::from_ref(value);
+    let as_list = std::slice::from_ref(value);
     let is_valid = match keyword {
         "type" => {
             node.excluded = u8::MAX;
-            for kind in value.as_array().map_or(alone, Vec::as_slice) {
+            for kind in value.as_array().map_or(as_list, Vec::as_slice) {
                 let bit = Some(type_bit(kind.as_str()?)).filter(|&bit| bit != 0)?;
                 node.excluded &= !(bit
                     | if kind == "number" {
@@ -225,7 +240,7 @@ fn constrain(node: &mut Node, keyword: &str, value: &Value) -> Option<()> {
             let listed = if keyword == "enum" {
                 value.as_array()?
             } else {
-                alone
+                as_list
             };
             let mut values = Map::new();
             values.extend(
@@ -260,6 +275,7 @@ fn constrain(node: &mut Node, keyword: &str, value: &Value) -> Option<()> {
     is_valid.then_some(())
 }
 
+/// Adds required properties. `condition` is the property whose presence requires them, if any.
 fn require(node: &mut Node, condition: Option<String>, names: &Value) -> Option<()> {
     node.cost += condition.as_ref().map_or(0, |name| 1 + name.len() / 64);
     let required = node.required.entry(condition).or_default();
@@ -271,7 +287,8 @@ fn require(node: &mut Node, condition: Option<String>, names: &Value) -> Option<
     Some(())
 }
 
-/// A schema that contains itself for the same value has no meaning.
+/// Refuses a schema that applies itself to the same value, through `$ref`, `allOf` or a union: its
+/// validation would never end.
 fn check_cycles(
     nodes: &[Node],
     id: Id,
@@ -316,17 +333,20 @@ fn join(base: &str, relative: &str) -> Result<String, String> {
     if relative.contains(':') {
         return Ok(relative.into());
     }
+
     let mut segments: Vec<_> = base.split('/').collect();
-    let origin = if base.contains("://") { 3 } else { 0 };
+    let origin_segments = if base.contains("://") { 3 } else { 0 };
     segments.truncate(if relative.starts_with('/') {
-        origin
+        origin_segments
     } else {
-        origin.max(segments.len() - 1)
+        origin_segments.max(segments.len() - 1)
     });
     for segment in relative.trim_start_matches('/').split('/') {
         match segment {
             "." => {}
-            ".." if segments.len() > origin && segments.last() != Some(&"..") => _ = segments.pop(),
+            ".." if segments.len() > origin_segments && segments.last() != Some(&"..") => {
+                _ = segments.pop()
+            }
             _ => segments.push(segment),
         }
     }

@@ -6,10 +6,10 @@ use regex_lite::RegexBuilder;
 
 const REGEX_BYTES_MAX: usize = 64 << 10;
 
-/// Gives `None` if it cannot tell.
+/// Whether `pattern` matches `name`, or `None` if the pattern can't be evaluated.
 pub fn is_match(pattern: &str, name: &str, search: &mut Search) -> Result<Option<bool>, String> {
     search.spend(pattern.matches('\\').count().saturating_mul(name.len()))?;
-    let mut run = |pattern: &str| -> Result<_, String> {
+    let mut evaluate = |pattern: &str| -> Result<_, String> {
         search.spend(100 + pattern.len() + 20 * name.len())?;
         Ok(RegexBuilder::new(pattern)
             .size_limit(REGEX_BYTES_MAX)
@@ -17,26 +17,32 @@ pub fn is_match(pattern: &str, name: &str, search: &mut Search) -> Result<Option
             .ok()
             .map(|it| it.is_match(name)))
     };
+
     let Some(pattern) = with_listed_classes(pattern, name) else {
         return Ok(None);
     };
     let Some(mut rest) = pattern.strip_prefix('^') else {
-        return run(&pattern);
+        return evaluate(&pattern);
     };
-    let mut holds = true;
+
+    let mut lookaheads_hold = true;
     'lookaheads: while let Some(inner) = rest.strip_prefix("(?!").or(rest.strip_prefix("(?=")) {
         // The lookahead ends at the first parenthesis that completes a group.
         for (end, _) in inner.match_indices(')') {
-            if let Some(found) = run(&format!("^(?:{}", &inner[..=end]))? {
-                holds &= found == rest.starts_with("(?=");
+            if let Some(is_matched) = evaluate(&format!("^(?:{}", &inner[..=end]))? {
+                lookaheads_hold &= is_matched == rest.starts_with("(?=");
                 rest = &inner[end + 1..];
                 continue 'lookaheads;
             }
         }
         return Ok(None);
     }
-    // `\b\B` never matches, but another alternative still can.
-    run(&format!("^{}{rest}", if holds { "" } else { r"\b\B" }))
+    // If a lookahead has failed, put `\b\B` in its place. That never matches, but another
+    // alternative of the pattern still can.
+    evaluate(&format!(
+        "^{}{rest}",
+        if lookaheads_hold { "" } else { r"\b\B" }
+    ))
 }
 
 /// Replaces each class such as `\p{L}` by the name's characters that are in it.
@@ -51,6 +57,7 @@ fn with_listed_classes(pattern: &str, name: &str) -> Option<String> {
             out.extend([next].into_iter().chain(escaped));
             continue;
         }
+
         let (class, after) = rest.as_str().strip_prefix('{')?.split_once('}')?;
         rest = after.chars();
         let contains: fn(char) -> bool = match class {
@@ -61,6 +68,7 @@ fn with_listed_classes(pattern: &str, name: &str) -> Option<String> {
             "Nd" if name.is_ascii() => char::is_numeric,
             _ => return None,
         };
+
         let members = name
             .chars()
             .filter(|it| contains(*it) == (escaped == Some('p')));

@@ -1,10 +1,11 @@
-//! JSON as text, which keeps the order of keys and every digit of numbers.
+//! Checks, minifies and tokenizes JSON as text, which keeps the order of keys and every digit of
+//! numbers.
 
 use crate::format::{DEPTH_MAX, JSON_BYTES_MAX, SCHEMA_BYTES_MAX};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-/// A schema's text without spaces, and its value.
+/// Returns a schema's text without whitespace, and its parsed value.
 pub fn read_schema(text: &str) -> Result<(String, Value), String> {
     if text.len() > SCHEMA_BYTES_MAX {
         return Err(format!(
@@ -18,7 +19,7 @@ pub fn read_schema(text: &str) -> Result<(String, Value), String> {
     Ok((text, value))
 }
 
-/// Checks the length and the syntax, without recursion. Errors call the text `what`.
+/// Checks the length and the syntax, without recursion. `what` names the text in error messages.
 pub fn check(text: &str, what: &str) -> Result<(), String> {
     if text.len() > JSON_BYTES_MAX {
         return Err(format!("The {what} is longer than {JSON_BYTES_MAX} bytes."));
@@ -31,10 +32,11 @@ pub fn check(text: &str, what: &str) -> Result<(), String> {
 /// Checks the text and its depth, and removes its spaces.
 pub fn compact(text: &str, what: &str) -> Result<String, String> {
     check(text, what)?;
+
     let mut out = String::with_capacity(text.len());
     let mut depth = 0;
-    for piece in pieces(text) {
-        match piece.as_bytes()[0] {
+    for token in tokens(text) {
+        match token.as_bytes()[0] {
             b' ' | b'\t' | b'\r' | b'\n' => continue,
             b'[' | b'{' => depth += 1,
             b']' | b'}' => depth -= 1,
@@ -45,7 +47,7 @@ pub fn compact(text: &str, what: &str) -> Result<String, String> {
                 "The {what}'s brackets are nested more than {DEPTH_MAX} levels deep."
             ));
         }
-        out.push_str(piece);
+        out.push_str(token);
     }
     Ok(out)
 }
@@ -53,11 +55,11 @@ pub fn compact(text: &str, what: &str) -> Result<String, String> {
 /// Replaces comments by spaces, so that errors keep their line and column.
 pub fn without_comments(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for piece in pieces(text) {
-        if piece.starts_with("//") || (piece.starts_with("/*") && piece.ends_with("*/")) {
-            out.extend(piece.chars().map(|c| if c == '\n' { c } else { ' ' }));
+    for token in tokens(text) {
+        if token.starts_with("//") || (token.starts_with("/*") && token.ends_with("*/")) {
+            out.extend(token.chars().map(|c| if c == '\n' { c } else { ' ' }));
         } else {
-            out.push_str(piece);
+            out.push_str(token);
         }
     }
     out
@@ -76,7 +78,7 @@ pub fn excerpt(text: &str) -> String {
 }
 
 /// Splits a text into strings, comments and single characters.
-fn pieces(mut rest: &str) -> impl Iterator<Item = &str> {
+fn tokens(mut rest: &str) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || {
         let end = match rest.as_bytes() {
             [b'"', tail @ ..] => {
@@ -92,13 +94,14 @@ fn pieces(mut rest: &str) -> impl Iterator<Item = &str> {
             [b'/', b'*', ..] => rest[2..].find("*/").map(|at| at + 4),
             _ => Some(rest.chars().next()?.len_utf8()),
         };
-        let piece;
-        (piece, rest) = rest.split_at(end.unwrap_or(rest.len()));
-        Some(piece)
+        let token;
+        (token, rest) = rest.split_at(end.unwrap_or(rest.len()));
+        Some(token)
     })
 }
 
-/// Java and Python print 1.0 where JavaScript and Go print 1.
+/// Turns whole floats into integers, because Java and Python print 1.0 where JavaScript and Go
+/// print 1. The bound of 9e15 is just below 2^53, up to which a float holds every integer.
 fn unify_numbers(value: &mut Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(unify_numbers),

@@ -113,6 +113,7 @@ fn enumeration(name: &str, values: &str) -> String {
     format!("enum {name} {{ {} }}", numbered(values, 0))
 }
 
+/// Turns a comma-separated list into declarations that are numbered from `first`.
 fn numbered(list: &str, first: u32) -> String {
     list.split(", ")
         .zip(first..)

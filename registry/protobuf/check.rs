@@ -14,20 +14,23 @@ use super::Result;
 use super::wire::Budget;
 use crate::format::SCHEMA_BYTES_MAX;
 
-/// Of a schema and its imports together.
+/// The most declarations in a schema and its imports together.
 const DECLARATIONS_MAX: usize = 30_000;
-/// Twice this, for an option's name and its value, stays within the 100 levels that prost decodes.
+/// The deepest nesting. An option's name and its value can each be this deep, and together they
+/// must stay within the 100 levels that prost decodes.
 const NESTING_MAX: usize = 40;
-/// Of a full name or a default value, which are copied for each use.
+/// The longest full name or default value. Both are copied for each use.
 const NAME_BYTES_MAX: usize = 512;
 const RANGES_MAX: usize = 1000;
 const EDITIONS: &str = "Protobuf editions are not supported. Use the syntax proto2 or proto3.";
 
+/// The totals of a schema and its imports, which are checked one file at a time.
 #[derive(Default)]
 pub struct Check {
     declarations: usize,
     option_bytes: usize,
-    /// By the last part of the extended message's name, which is not resolved yet.
+    /// Each extension's target and number. The target is only the last part of the extended
+    /// message's name, because names are not resolved yet.
     extensions: BTreeSet<(String, i32)>,
     /// The entries of maps that the parser has added.
     pub implied_entries: BTreeSet<String>,
@@ -48,33 +51,36 @@ impl Check {
     pub fn text(&mut self, text: &str) -> Result<()> {
         let mut rest = text.as_bytes();
         let mut depth = 0;
-        // Of the current statement.
+        // The first token and the length of the current statement.
         let mut keyword = None;
         let mut length = 0;
+
         while !rest.is_empty() {
             let token;
             (token, rest) = rest.split_at(token_length(rest).min(rest.len()));
             if matches!(token, [..=b' ' | 0x80..] | [b'#', ..] | [b'/', _, ..]) {
                 continue;
             }
+
             length += token.len();
             // protox copies the target of `extend` for each field, and the options of `extensions`
             // for each range.
             match (*keyword.get_or_insert(token), token) {
                 (b"edition", b"=") if depth == 0 => return Err(EDITIONS.into()),
-                (b"extend", b"{") => short(length)?,
+                (b"extend", b"{") => check_length(length)?,
                 (b"extensions", b"[") => {
                     return Err("Options of extension ranges are not supported.".into());
                 }
                 _ => {}
             }
+
             match token {
                 b"{" | b"<" => depth += 1,
                 b"}" | b">" => depth = depth.max(1) - 1,
                 _ => {}
             }
             if b"{<[;,:".contains(&token[0]) {
-                self.count(depth)?;
+                self.count_declaration(depth)?;
             }
             if b"{};:<".contains(&token[0]) {
                 keyword = None;
@@ -91,7 +97,7 @@ impl Check {
         bytes: &[u8],
         depth: usize,
     ) -> Result<()> {
-        self.count(depth)?;
+        self.count_declaration(depth)?;
         if matches!(part.name(), "UninterpretedOption" | "ExtensionRangeOptions")
             && !bytes.is_empty()
         {
@@ -100,6 +106,7 @@ impl Check {
                 part.name()
             ));
         }
+
         let entries = Budget::default().entries(&[bytes]);
         for entry in entries.map_err(|error| format!("The descriptor is invalid: {error}."))? {
             if let Some(Kind::Message(inner)) = part.get_field(entry.number).map(|it| it.kind()) {
@@ -115,30 +122,32 @@ impl Check {
         if !matches!(file.syntax.as_deref(), None | Some("proto2" | "proto3")) {
             return Err(EDITIONS.into());
         }
-        short(file.name().len())?;
+        check_length(file.name().len())?;
         let scope = file
             .package()
             .split_terminator('.')
-            .try_fold(String::new(), |scope, part| name(&scope, part))?;
+            .try_fold(String::new(), |scope, part| full_name(&scope, part))?;
+
         let mut options: Options = options!(file).collect();
         for service in &mut file.service {
-            let scope = name(&scope, service.name())?;
+            let scope = full_name(&scope, service.name())?;
             options.extend(options!(service));
             for method in &mut service.method {
-                name(&scope, method.name())?;
+                full_name(&scope, method.name())?;
                 options.extend(options!(method));
             }
         }
-        self.messages(&scope, &mut file.message_type, &mut options)?;
-        self.fields(&scope, &mut file.extension, &mut options)?;
-        enums(&scope, &mut file.enum_type, &mut options)?;
+        self.check_messages(&scope, &mut file.message_type, &mut options)?;
+        self.check_fields(&scope, &mut file.extension, &mut options)?;
+        check_enums(&scope, &mut file.enum_type, &mut options)?;
+
         for option in options {
             self.option_bytes += option.aggregate_value().len();
             if option.name.len() > NESTING_MAX || self.option_bytes > 4 * SCHEMA_BYTES_MAX {
                 return Err("An option is too large or nested too deeply.".into());
             }
-            // Java's client omits the first dot, although `io.confluent` hides
-            // `confluent.field_meta`.
+            // Java's client omits the leading dot of an option's full name. Add it: in a package
+            // such as `io.confluent`, `confluent.field_meta` would be resolved in the wrong scope.
             for part in option.name.iter_mut().map(|it| &mut it.name_part) {
                 if part.find('.') > Some(0) && pool.get_extension_by_name(part).is_some() {
                     part.insert(0, '.');
@@ -148,14 +157,14 @@ impl Check {
         Ok(())
     }
 
-    fn messages<'a>(
+    fn check_messages<'a>(
         &mut self,
         scope: &str,
         all: &'a mut [DescriptorProto],
         options: &mut Options<'a>,
     ) -> Result<()> {
         for message in all {
-            let scope = name(scope, message.name())?;
+            let scope = full_name(scope, message.name())?;
             if scope.ends_with("Options")
                 && DescriptorPool::global()
                     .get_message_by_name(&scope)
@@ -166,7 +175,8 @@ impl Check {
             if message.options.as_ref().is_some_and(|it| it.map_entry()) {
                 self.implied_entries.insert(scope.clone());
             }
-            map_entry(message)?;
+            check_map_entry(message)?;
+
             let reserved = message
                 .reserved_range
                 .iter()
@@ -177,33 +187,34 @@ impl Check {
                     .iter()
                     .map(|it| (it.start(), it.end())),
             );
-            ranges(
+            check_ranges(
                 &scope,
                 all.map(|(start, end)| (start, end.saturating_sub(1)))
                     .collect(),
             )?;
+
             options.extend(options!(message));
             for oneof in &mut message.oneof_decl {
-                name(&scope, oneof.name())?;
+                full_name(&scope, oneof.name())?;
                 options.extend(options!(oneof));
             }
-            self.fields(&scope, &mut message.field, options)?;
-            self.fields(&scope, &mut message.extension, options)?;
-            self.messages(&scope, &mut message.nested_type, options)?;
-            enums(&scope, &mut message.enum_type, options)?;
+            self.check_fields(&scope, &mut message.field, options)?;
+            self.check_fields(&scope, &mut message.extension, options)?;
+            self.check_messages(&scope, &mut message.nested_type, options)?;
+            check_enums(&scope, &mut message.enum_type, options)?;
         }
         Ok(())
     }
 
-    fn fields<'a>(
+    fn check_fields<'a>(
         &mut self,
         scope: &str,
         all: &'a mut [FieldDescriptorProto],
         options: &mut Options<'a>,
     ) -> Result<()> {
         for field in all {
-            let name = name(scope, field.name())?;
-            short(field.json_name().len().max(field.default_value().len()))?;
+            let name = full_name(scope, field.name())?;
+            check_length(field.json_name().len().max(field.default_value().len()))?;
             if field.r#type() == Type::Bytes && !field.default_value().is_ascii() {
                 return Err(format!("The default value of {name} is not escaped."));
             }
@@ -220,7 +231,7 @@ impl Check {
         Ok(())
     }
 
-    fn count(&mut self, depth: usize) -> Result<()> {
+    fn count_declaration(&mut self, depth: usize) -> Result<()> {
         self.declarations += 1;
         if depth > NESTING_MAX {
             Err("The schema is nested too deeply.".into())
@@ -234,7 +245,8 @@ impl Check {
     }
 }
 
-/// Of the comment, string, word or other byte that a text begins with. It may exceed the text.
+/// The length of the comment, string, word or other byte that a text begins with. If a comment or a
+/// string is not closed, this may exceed the text's length.
 fn token_length(text: &[u8]) -> usize {
     match text {
         [b'#', ..] | [b'/', b'/', ..] => text.iter().take_while(|it| **it != b'\n').count(),
@@ -254,42 +266,48 @@ fn is_word(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || byte == b'_'
 }
 
-fn enums<'a>(
+fn check_enums<'a>(
     scope: &str,
-    all: &'a mut [EnumDescriptorProto],
+    enumerations: &'a mut [EnumDescriptorProto],
     options: &mut Options<'a>,
 ) -> Result<()> {
-    for each in all {
-        ranges(
-            &name(scope, each.name())?,
-            each.reserved_range
+    for enumeration in enumerations {
+        check_ranges(
+            &full_name(scope, enumeration.name())?,
+            enumeration
+                .reserved_range
                 .iter()
                 .map(|it| (it.start(), it.end()))
                 .collect(),
         )?;
-        options.extend(options!(each));
-        for value in &mut each.value {
-            name(scope, value.name())?;
+        options.extend(options!(enumeration));
+        for value in &mut enumeration.value {
+            full_name(scope, value.name())?;
             options.extend(options!(value));
         }
     }
     Ok(())
 }
 
-/// Java's client spells out the messages behind maps, with the option `map_entry`. prost-reflect
-/// trusts their shape.
-fn map_entry(message: &mut DescriptorProto) -> Result<()> {
+/// Checks the shape of a map's entry message, which prost-reflect would trust. Java's client prints
+/// these messages explicitly, with the option `map_entry`.
+fn check_map_entry(message: &mut DescriptorProto) -> Result<()> {
     let Some(options) = &mut message.options else {
         return Ok(());
     };
-    let marks = |it: &UninterpretedOption| {
+    let is_map_entry_option = |it: &UninterpretedOption| {
         matches!(&it.name[..], [part] if part.name_part == "map_entry" && !part.is_extension)
             && it.identifier_value() == "true"
     };
-    if let Some(index) = options.uninterpreted_option.iter().position(marks) {
+    if let Some(index) = options
+        .uninterpreted_option
+        .iter()
+        .position(is_map_entry_option)
+    {
         options.uninterpreted_option.remove(index);
         options.map_entry = Some(true);
     }
+
     let is_plain = |it: &FieldDescriptorProto, name, number| {
         (it.name(), it.number(), it.label()) == (name, number, Label::Optional)
             && it.r#type() != Type::Group
@@ -307,9 +325,10 @@ fn map_entry(message: &mut DescriptorProto) -> Result<()> {
     }
 }
 
-/// Gives the full name. A descriptor's names could be anything, and are printed as they are.
-fn name(scope: &str, name: &str) -> Result<String> {
-    short(scope.len() + name.len())?;
+/// Checks a name and returns it with its scope. The names in a descriptor could be any text, and
+/// are printed without escapes.
+fn full_name(scope: &str, name: &str) -> Result<String> {
+    check_length(scope.len() + name.len())?;
     if name.is_empty() || !name.bytes().all(is_word) {
         return Err(format!("{name:?} is not a valid name."));
     }
@@ -320,7 +339,7 @@ fn name(scope: &str, name: &str) -> Result<String> {
     })
 }
 
-fn short(length: usize) -> Result<()> {
+fn check_length(length: usize) -> Result<()> {
     if length > NAME_BYTES_MAX {
         return Err(format!(
             "A full name or a default value is longer than {NAME_BYTES_MAX} bytes."
@@ -329,8 +348,8 @@ fn short(length: usize) -> Result<()> {
     Ok(())
 }
 
-/// The ranges include their ends.
-fn ranges(owner: &str, mut all: Vec<(i32, i32)>) -> Result<()> {
+/// Checks that ranges of numbers are neither empty nor overlapping. They include their ends.
+fn check_ranges(owner: &str, mut all: Vec<(i32, i32)>) -> Result<()> {
     all.sort_unstable();
     if all.len() > RANGES_MAX {
         Err(format!(

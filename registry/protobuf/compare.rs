@@ -23,6 +23,7 @@ pub fn problems(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Problem
             message,
         }];
     }
+
     for written in declared(writer) {
         match reader
             .parent_pool()
@@ -39,6 +40,7 @@ pub fn problems(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Problem
             }
         }
     }
+
     comparison.pending.reverse();
     let mut seen = BTreeSet::new();
     while let Some((read, written)) = comparison.pending.pop() {
@@ -63,28 +65,28 @@ impl Comparison {
         for read in reader.fields() {
             let written = writer.get_field(read.number());
             if read.is_required() && !written.as_ref().is_some_and(|it| it.is_required()) {
-                self.field(
+                self.report_field(
                     "REQUIRED_FIELD_ADDED",
                     &read,
                     "is required by the reader, but not by the writer",
                 );
             }
             if let Some(written) = written
-                && let Some(code) = self.change(&read, &written)
+                && let Some(code) = self.type_change(&read, &written)
             {
                 let text = format!(
                     "is {} for the reader, but {} for the writer",
                     type_of(&read),
                     type_of(&written)
                 );
-                self.field(code, &read, &text);
+                self.report_field(code, &read, &text);
             }
         }
         for written in writer
             .fields()
             .filter(|it| it.is_required() && reader.get_field(it.number()).is_none())
         {
-            self.field(
+            self.report_field(
                 "REQUIRED_FIELD_REMOVED",
                 &written,
                 "is required by the writer, but the reader lacks it",
@@ -92,7 +94,9 @@ impl Comparison {
         }
     }
 
-    fn change(
+    /// The code of the problem, if the field's type has changed incompatibly. Messages of the same
+    /// name are queued for a comparison of their own.
+    fn type_change(
         &mut self,
         read: &FieldDescriptor,
         written: &FieldDescriptor,
@@ -100,20 +104,27 @@ impl Comparison {
         match (read.kind(), written.kind()) {
             _ if read.is_group() != written.is_group() => Some("FIELD_KIND_CHANGED"),
             // An entry is named after its field, which may be renamed.
-            (Kind::Message(ours), Kind::Message(theirs)) if read.is_map() && written.is_map() => {
-                ours.fields()
-                    .zip(theirs.fields())
-                    .find_map(|(read, written)| self.change(&read, &written))
-            }
-            (Kind::Message(ours), Kind::Message(theirs))
-                if ours.full_name() == theirs.full_name() =>
+            (Kind::Message(read_type), Kind::Message(written_type))
+                if read.is_map() && written.is_map() =>
             {
-                self.pending.push((ours, theirs));
+                read_type
+                    .fields()
+                    .zip(written_type.fields())
+                    .find_map(|(read, written)| self.type_change(&read, &written))
+            }
+            (Kind::Message(read_type), Kind::Message(written_type))
+                if read_type.full_name() == written_type.full_name() =>
+            {
+                self.pending.push((read_type, written_type));
                 None
             }
             (Kind::Message(_), Kind::Message(_)) => Some("FIELD_NAMED_TYPE_CHANGED"),
             (Kind::Message(_), _) | (_, Kind::Message(_)) => Some("FIELD_KIND_CHANGED"),
-            (ours, theirs) if family(&ours) != family(&theirs) => Some("FIELD_SCALAR_KIND_CHANGED"),
+            (read_type, written_type)
+                if scalar_family(&read_type) != scalar_family(&written_type) =>
+            {
+                Some("FIELD_SCALAR_KIND_CHANGED")
+            }
             (Kind::String | Kind::Bytes, _) => None,
             _ => (written.is_list() && !read.is_list()).then_some("FIELD_NUMERIC_LABEL_CHANGED"),
         }
@@ -127,6 +138,7 @@ impl Comparison {
             .oneofs()
             .map(|it| (it.name().to_owned(), it))
             .collect();
+
         for written in writer.oneofs().filter(|it| !it.is_synthetic()) {
             // A oneof may be renamed, or removed as a whole.
             let renamed = || written.fields().find_map(|it| oneof_in(reader, &it));
@@ -137,15 +149,18 @@ impl Comparison {
                 .fields()
                 .filter(|it| oneof_in(reader, it).as_ref() != Some(&read))
             {
-                self.field(
+                self.report_field(
                     "ONEOF_FIELD_REMOVED",
                     &field,
                     &format!("is missing in the reader's oneof {}", read.name()),
                 );
             }
         }
+
         for read in reader.oneofs() {
             let existing = read.fields().find_map(|it| oneof_in(writer, &it));
+
+            // A new oneof may take in one of the writer's fields, and an existing oneof none.
             let (code, allowed) = if existing.is_some() {
                 ("FIELD_MOVED_TO_EXISTING_ONEOF", 0)
             } else {
@@ -162,12 +177,12 @@ impl Comparison {
                     "shares the reader's oneof {} with a field that the writer can set too",
                     read.name()
                 );
-                self.field(code, &field, &text);
+                self.report_field(code, &field, &text);
             }
         }
     }
 
-    fn field(&mut self, code: &'static str, field: &FieldDescriptor, text: &str) {
+    fn report_field(&mut self, code: &'static str, field: &FieldDescriptor, text: &str) {
         let path = format!("{}.{}", local_name(field.parent_message()), field.name());
         self.add(
             code,
@@ -187,8 +202,8 @@ impl Comparison {
     }
 }
 
-/// Equal for the scalar types that can read each other.
-fn family(kind: &Kind) -> &Kind {
+/// Maps the scalar types that can read each other's values to the same type.
+fn scalar_family(kind: &Kind) -> &Kind {
     match kind {
         Kind::Int32 | Kind::Uint32 | Kind::Uint64 | Kind::Bool | Kind::Enum(_) => &Kind::Int64,
         Kind::Sint32 => &Kind::Sint64,

@@ -19,8 +19,8 @@ use crate::format::{DEPTH_MAX, Import, SCHEMA_BYTES_MAX};
 const ROOT: &str = "default";
 const IMPORT_STEPS_MAX: usize = 200_000;
 
-/// With the file come the full names of the entries that its `map<…>` fields imply, or `None` for a
-/// descriptor.
+/// Compiles a .proto file, or a descriptor in base64. Also returns the full names of the entry
+/// messages that the file's `map<…>` fields imply, or `None` for a descriptor.
 pub fn compile(
     text: &str,
     imports: &[Import],
@@ -28,6 +28,7 @@ pub fn compile(
     if text.trim().is_empty() {
         return Err("The schema is empty.".into());
     }
+
     let link = |text: &str| -> Result<_> {
         let mut linker = Linker {
             imports,
@@ -43,6 +44,7 @@ pub fn compile(
             (!linker.is_descriptor).then_some(linker.check.implied_entries),
         ))
     };
+
     match link(text) {
         // Java's client knows Confluent's options without their import.
         Err(error) if text.contains("(confluent.") => {
@@ -57,27 +59,29 @@ struct Linker<'a> {
     imports: &'a [Import<'a>],
     pool: DescriptorPool,
     check: Check,
-    /// The files that wait for their imports.
-    open: Vec<String>,
+    /// The stack of files whose imports are being linked.
+    importing: Vec<String>,
     /// The steps that it takes to import each linked file. prost-reflect follows every path of
     /// public imports.
     costs: BTreeMap<String, usize>,
     steps: usize,
-    /// Of the schema itself.
+    /// True if the root schema was given as a descriptor in base64.
     is_descriptor: bool,
 }
 
 impl Linker<'_> {
+    /// Reads and checks a file, and links it after its imports.
     fn add(&mut self, name: &str, text: &str) -> Result<()> {
-        let within = |error| {
+        let with_file_name = |error| {
             if name == ROOT {
                 error
             } else {
                 format!("In {name}: {error}")
             }
         };
-        let (mut file, bytes) = self.read(name, text).map_err(within)?;
+        let (mut file, bytes) = self.read(name, text).map_err(with_file_name)?;
         self.is_descriptor |= name == ROOT && bytes.is_some();
+
         // Older clients register their descriptor.proto. Options can only be linked with the
         // built-in one.
         if file.package() == "google.protobuf"
@@ -86,12 +90,17 @@ impl Linker<'_> {
                 .iter()
                 .any(|it| it.name() == "FileDescriptorSet")
         {
-            return self.add_known(name, &file.descriptor().parent_file());
+            return self.add_linked(name, &file.descriptor().parent_file());
         }
-        // With locations, linking takes quadratic time for options and for errors.
+
+        // Take the source locations out: with them, linking takes quadratic time for options and
+        // for errors.
         let locations = file.source_code_info.take().unwrap_or_default().location;
         self.add_imports(&file)?;
-        self.check.file(&mut file, &self.pool).map_err(within)?;
+        self.check
+            .file(&mut file, &self.pool)
+            .map_err(with_file_name)?;
+
         // Only the bytes hold a descriptor's custom options.
         let bytes = bytes.unwrap_or_else(|| file.encode_to_vec());
         drop(file);
@@ -101,7 +110,7 @@ impl Linker<'_> {
                 let location = locations
                     .iter()
                     .find(|it| Some(&it.path[..]) == error.path());
-                within(match location.map(|it| &it.span[..]) {
+                with_file_name(match location.map(|it| &it.span[..]) {
                     Some([line, column, ..]) => {
                         format!("Line {}:{}: {error}.", line + 1, column + 1)
                     }
@@ -110,16 +119,19 @@ impl Linker<'_> {
             })
     }
 
+    /// Parses a .proto file, or decodes a descriptor in base64. For a descriptor, it also returns
+    /// the bytes.
     fn read(&mut self, name: &str, text: &str) -> Result<(FileDescriptorProto, Option<Vec<u8>>)> {
         if text.len() > SCHEMA_BYTES_MAX {
             return Err(format!(
                 "The schema is larger than {SCHEMA_BYTES_MAX} bytes."
             ));
         }
+
         // No .proto file is valid base64.
-        let Ok(given) = BASE64_STANDARD.decode(text.trim()) else {
+        let Ok(decoded) = BASE64_STANDARD.decode(text.trim()) else {
             self.check.text(text)?;
-            let parse = |text: &str| protox::file::File::from_source(name, &ascii(text));
+            let parse = |text: &str| protox::file::File::from_source(name, &escape_non_ascii(text));
             let parsed =
                 parse(text).or_else(|error| parse(&with_quoted_bytes(text)).map_err(|_| error));
             let file = parsed.map_err(|error| {
@@ -130,11 +142,14 @@ impl Linker<'_> {
             })?;
             return Ok((file.into(), None));
         };
+
         let invalid = "The schema is neither a .proto file nor a FileDescriptorProto in base64.";
         let mut bytes = Vec::new();
         encoding::string::encode(1, &name.to_owned(), &mut bytes);
-        // All but `name` and `source_code_info`.
-        let entries = Budget::default().entries(&[&given]).map_err(|_| invalid)?;
+        // Copy all fields except `name` (1), which was just written, and `source_code_info` (9).
+        let entries = Budget::default()
+            .entries(&[&decoded])
+            .map_err(|_| invalid)?;
         bytes.extend(
             entries
                 .iter()
@@ -149,7 +164,8 @@ impl Linker<'_> {
         ))
     }
 
-    fn add_known(&mut self, name: &str, known: &FileDescriptor) -> Result<()> {
+    /// Adds a copy of a file that prost-reflect has built in, under `name`.
+    fn add_linked(&mut self, name: &str, known: &FileDescriptor) -> Result<()> {
         let file = FileDescriptorProto {
             name: Some(name.into()),
             ..known.file_descriptor_proto().clone()
@@ -162,14 +178,14 @@ impl Linker<'_> {
     }
 
     fn add_imports(&mut self, file: &FileDescriptorProto) -> Result<()> {
-        self.open.push(file.name().into());
+        self.importing.push(file.name().into());
         let mut cost = file.dependency.len();
         for (name, index) in file.dependency.iter().zip(0..) {
-            if self.open.contains(name) {
+            if self.importing.contains(name) {
                 return Err(format!("The file {name} imports itself."));
             } else if file.dependency[..index as usize].contains(name) {
                 return Err(format!("The file {name} is imported twice."));
-            } else if self.open.len() > DEPTH_MAX || self.steps > IMPORT_STEPS_MAX {
+            } else if self.importing.len() > DEPTH_MAX || self.steps > IMPORT_STEPS_MAX {
                 return Err("The imports are nested too deeply.".into());
             } else if !self.costs.contains_key(name) {
                 self.import(name)?;
@@ -179,14 +195,14 @@ impl Linker<'_> {
                 cost += self.costs[name];
             }
         }
-        self.open.pop();
+        self.importing.pop();
         self.costs.insert(file.name().into(), cost);
         Ok(())
     }
 
     fn import(&mut self, name: &str) -> Result<()> {
         if let Some(known) = DescriptorPool::global().get_file_by_name(name) {
-            self.add_known(name, &known)
+            self.add_linked(name, &known)
         } else if let Some(import) = self.imports.iter().find(|it| it.name == name) {
             self.add(name, import.text)
         } else {
@@ -197,7 +213,7 @@ impl Linker<'_> {
     }
 }
 
-/// Java's client prints the default of `bytes` without quotes.
+/// Quotes the default values of `bytes` fields, which Java's client prints without quotes.
 fn with_quoted_bytes(text: &str) -> Cow<'_, str> {
     let field = Regex::new(r"(\bbytes \w+ = \d+ \[[^;]*?\bdefault = )(\w*)(,?\n|\];)");
     field
@@ -205,9 +221,9 @@ fn with_quoted_bytes(text: &str) -> Cow<'_, str> {
         .replace_all(text, "$1\"$2\"$3")
 }
 
-/// protox's lexer recurses for each byte of other characters. Only strings and comments have them,
-/// so escapes mean the same.
-fn ascii(text: &str) -> String {
+/// Escapes the characters outside ASCII, because protox's lexer recurses for each of their bytes.
+/// They can only occur in strings and comments, where an escape means the same.
+fn escape_non_ascii(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for it in text.trim_start_matches('\u{feff}').chars() {
         if it.is_ascii() {

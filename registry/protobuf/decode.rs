@@ -1,4 +1,5 @@
-//! From a record to JSON. Fields without presence are shown with their defaults too.
+//! Decodes a Protobuf record to JSON. A field that does not track presence is always shown, with
+//! its default value if the record lacks it.
 
 use std::collections::BTreeMap;
 
@@ -36,41 +37,45 @@ pub struct Decoder {
     pub budget: Budget,
     out: Vec<u8>,
     depth: usize,
-    /// Fields are named as in the file, instead of in camel case.
+    /// True if fields are named as in the .proto file, and not in camel case.
     keeps_names: bool,
 }
 
 impl Decoder {
+    /// Writes a message, which may be split into several `parts`. A well-known type gets its
+    /// special JSON form.
     fn message(&mut self, message: &MessageDescriptor, parts: &[&[u8]]) -> Result {
         let shape = shape(message);
         if shape == Shape::Object {
             return self.nested(b"{}", &mut |this| this.members(message, parts));
         }
+
         let entries = self.known_entries(&Kind::Message(message.clone()), parts)?;
-        let last = |number| {
-            numbered(&entries, number)
+        let last_value = |number| {
+            entries_of_field(&entries, number)
                 .last()
                 .map_or(&[][..], |it| it.value)
         };
-        let time = || {
+        let seconds_and_nanos = || {
             (
-                bits(last(1), WireType::Varint) as i64,
-                bits(last(2), WireType::Varint) as i32,
+                bits(last_value(1), WireType::Varint) as i64,
+                bits(last_value(2), WireType::Varint) as i32,
             )
         };
+
         match shape {
             Shape::Wrapper(field) => self.field(&(&field).into(), &entries),
             Shape::Any => self.nested(b"{}", &mut |this| {
-                this.any(message, text(last(1))?, last(2))
+                this.any(message, text(last_value(1))?, last_value(2))
             }),
-            Shape::Timestamp => match time() {
+            Shape::Timestamp => match seconds_and_nanos() {
                 // The years 1 to 9999.
                 (seconds @ -62_135_596_800..=253_402_300_799, nanos @ 0..=999_999_999) => {
                     self.string(&Timestamp { seconds, nanos }.to_string())
                 }
                 _ => Err("the timestamp is out of range".into()),
             },
-            Shape::Duration => match time() {
+            Shape::Duration => match seconds_and_nanos() {
                 (
                     seconds @ -315_576_000_000..=315_576_000_000,
                     nanos @ -999_999_999..=999_999_999,
@@ -96,13 +101,16 @@ impl Decoder {
                 .max_by_key(|it| it.whole.as_ptr())
                 .and_then(|it| message.get_field(it.number))
             {
-                Some(field) => self.field(&(&field).into(), numbered(&entries, field.number())),
+                Some(field) => {
+                    self.field(&(&field).into(), entries_of_field(&entries, field.number()))
+                }
                 None => self.put(&()),
             },
         }
     }
 
-    /// For the messages whose JSON has no place for unknown fields.
+    /// Reads the entries of a message whose JSON has no place for unknown fields, and fails if
+    /// there is one.
     fn known_entries<'a>(&mut self, kind: &Kind, parts: &[&'a [u8]]) -> Result<Vec<Entry<'a>>> {
         let entries = self.budget.entries(parts)?;
         let wire = |number| Some(kind.as_message()?.get_field(number)?.kind().wire_type());
@@ -128,49 +136,57 @@ impl Decoder {
         }
     }
 
+    /// Writes a message's fields as the members of a JSON object, followed by its extensions and
+    /// unknown fields.
     fn members(&mut self, message: &MessageDescriptor, parts: &[&[u8]]) -> Result {
         let entries = self.budget.entries(parts)?;
         self.budget.spend(2 * message.fields().len())?;
-        // Each field of a oneof clears the others, so only what follows the last one's latest rival
-        // counts.
-        let mut cleared = BTreeMap::new();
+
+        // Setting a field of a oneof clears its other fields. So only the entries count that come
+        // after the last entry of any other field. Entries are ordered by their address in memory.
+        let mut cleared_up_to = BTreeMap::new();
         for oneof in message.oneofs() {
-            let lasts = || {
+            let last_entries = || {
                 oneof
                     .fields()
-                    .filter_map(|it| numbered(&entries, it.number()).last())
+                    .filter_map(|it| entries_of_field(&entries, it.number()).last())
             };
-            let places = || lasts().map(|it| it.whole.as_ptr());
-            let winner = places().max();
-            if let Some(rival) = places().filter(|it| Some(*it) != winner).max() {
-                cleared.extend(lasts().map(|it| (it.number, rival)));
+            let positions = || last_entries().map(|it| it.whole.as_ptr());
+            let winner = positions().max();
+            if let Some(runner_up) = positions().filter(|it| Some(*it) != winner).max() {
+                cleared_up_to.extend(last_entries().map(|it| (it.number, runner_up)));
             }
         }
+
         for field in message.fields() {
-            let mut own = numbered(&entries, field.number());
-            if let Some(rival) = cleared.get(&field.number()) {
-                own = &own[own.partition_point(|it| it.whole.as_ptr() <= *rival)..];
+            let mut field_entries = entries_of_field(&entries, field.number());
+            if let Some(runner_up) = cleared_up_to.get(&field.number()) {
+                field_entries = &field_entries
+                    [field_entries.partition_point(|it| it.whole.as_ptr() <= *runner_up)..];
             }
-            if !own.is_empty() || !field.supports_presence() {
+            if !field_entries.is_empty() || !field.supports_presence() {
                 let name = if self.keeps_names {
                     field.name()
                 } else {
                     field.json_name()
                 };
-                self.member(name, &(&field).into(), own)?;
+                self.member(name, &(&field).into(), field_entries)?;
             } else if field.is_required() {
                 return Err(format!("the required field {} is missing", field.name()).into());
             }
         }
+
         let mut unknown = Vec::new();
-        for own in entries
+        for field_entries in entries
             .chunk_by(|a, b| a.number == b.number)
             .filter(|it| message.get_field(it[0].number).is_none())
         {
             self.budget.spend(message.extensions().len())?;
-            match message.get_extension(own[0].number) {
-                Some(extension) => self.member(extension.json_name(), &(&extension).into(), own)?,
-                None => own
+            match message.get_extension(field_entries[0].number) {
+                Some(extension) => {
+                    self.member(extension.json_name(), &(&extension).into(), field_entries)?
+                }
+                None => field_entries
                     .iter()
                     .for_each(|it| unknown.extend_from_slice(it.whole)),
             }
@@ -204,13 +220,14 @@ impl Decoder {
         {
             return Err(format!("the record has another type than {:?} here", field.kind).into());
         }
+
         if let Some([key, value]) = field.map.as_deref() {
             // The last entry for a key counts.
             let mut map = BTreeMap::new();
             for entry in entries {
                 let pair = self.known_entries(&field.kind, &[entry.value])?;
                 let mut name = Self::default();
-                name.field(key, numbered(&pair, 1))?;
+                name.field(key, entries_of_field(&pair, 1))?;
                 let name = name.finish()?;
                 map.insert(
                     if name.starts_with('"') {
@@ -223,10 +240,10 @@ impl Decoder {
             }
             self.nested(b"{}", &mut |this| {
                 map.iter().try_for_each(|(name, bytes)| {
-                    this.comma();
+                    this.write_comma();
                     this.out.extend(name.bytes().chain(*b":"));
                     let pair = this.budget.entries(&[bytes])?;
-                    this.field(value, numbered(&pair, 2))
+                    this.field(value, entries_of_field(&pair, 2))
                 })
             })
         } else if field.is_list {
@@ -261,7 +278,7 @@ impl Decoder {
             Kind::Message(message) => self.message(message, &[bytes]),
             Kind::String => self.string(text(bytes)?),
             Kind::Bytes => self
-                .room(bytes.len())
+                .check_room(bytes.len())
                 .and_then(|()| self.string(&BASE64_STANDARD.encode(bytes))),
             Kind::Bool => self.put(&(bits != 0)),
             Kind::Int32 | Kind::Sfixed32 => self.put(&(bits as i32)),
@@ -292,12 +309,12 @@ impl Decoder {
     ) -> Result {
         self.depth += 1;
         nesting(self.depth)?;
-        self.comma();
+        self.write_comma();
         self.out.push(brackets[0]);
         content(self)?;
         self.out.push(brackets[1]);
         self.depth -= 1;
-        self.room(0)
+        self.check_room(0)
     }
 
     pub fn key(&mut self, name: &str) -> Result {
@@ -306,7 +323,7 @@ impl Decoder {
 
     pub fn string(&mut self, text: &str) -> Result {
         // An escape takes up to six bytes.
-        self.room(
+        self.check_room(
             text.len().saturating_add(
                 text.bytes()
                     .filter(|it| *it < b' ')
@@ -318,22 +335,23 @@ impl Decoder {
     }
 
     pub fn put(&mut self, value: &impl Serialize) -> Result {
-        self.comma();
+        self.write_comma();
         serde_json::to_writer(&mut self.out, value).map_err(|error| error.to_string())?;
-        self.room(0)
+        self.check_room(0)
     }
 
     pub fn finish(self) -> Result<String> {
         Ok(String::from_utf8(self.out).map_err(|error| error.to_string())?)
     }
 
-    fn comma(&mut self) {
+    fn write_comma(&mut self) {
         if !matches!(self.out.last(), None | Some(b'{' | b'[' | b':')) {
             self.out.push(b',');
         }
     }
 
-    fn room(&self, bytes: usize) -> Result {
+    /// Fails if that many more bytes would make the JSON too large.
+    fn check_room(&self, bytes: usize) -> Result {
         if self.out.len().saturating_add(bytes) > JSON_BYTES_MAX {
             return Err(format!("the JSON would be larger than {JSON_BYTES_MAX} bytes").into());
         }
@@ -341,7 +359,8 @@ impl Decoder {
     }
 }
 
-fn numbered<'a, 'b>(entries: &'a [Entry<'b>], number: u32) -> &'a [Entry<'b>] {
+/// The entries with a field's number. `entries` is sorted by number.
+fn entries_of_field<'a, 'b>(entries: &'a [Entry<'b>], number: u32) -> &'a [Entry<'b>] {
     &entries[entries.partition_point(|it| it.number < number)
         ..entries.partition_point(|it| it.number <= number)]
 }

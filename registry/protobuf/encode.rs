@@ -1,4 +1,5 @@
-//! From JSON to a record. Equal JSON gives equal bytes, so that a key keeps its partition.
+//! Encodes JSON as a Protobuf record. Equal JSON gives equal bytes, so that a key keeps its
+//! partition.
 
 use std::collections::BTreeMap;
 
@@ -16,22 +17,23 @@ use crate::number::{self, Float};
 
 type Result<T = ()> = std::result::Result<T, ValueError>;
 
-/// For the parsed JSON, by an estimate from its punctuation.
+/// The most memory that the parsed JSON may take, as estimated from its punctuation.
 const MEMORY_BYTES_MAX: u64 = 96 << 20;
 
 pub fn encode(message: &MessageDescriptor, json: &str) -> super::Result<Vec<u8>> {
-    let memory = json.bytes().map(|it| match it {
+    let memory_estimates = json.bytes().map(|it| match it {
         b'{' => 384,
         b'[' => 112,
         b',' | b':' => 48,
         _ => 1,
     });
-    if json.len() > JSON_BYTES_MAX || memory.sum::<u64>() > MEMORY_BYTES_MAX {
+    if json.len() > JSON_BYTES_MAX || memory_estimates.sum::<u64>() > MEMORY_BYTES_MAX {
         return Err("The JSON is too large.".into());
     }
     // serde_json limits the nesting.
     let json =
         serde_json::from_str(json).map_err(|error| format!("The JSON is invalid: {error}."))?;
+
     let mut encoder = Encoder::default();
     encoder
         .message(message, &json)
@@ -66,12 +68,12 @@ impl Encoder {
                     .try_for_each(|it| self.field(&it.into(), json))?;
             }
             Shape::Timestamp => {
-                // prost also takes longer years, and times without a zone.
+                // prost would also accept years of more than four digits, and times without a zone.
                 let has_zone = |it: &&str| {
                     it.find('-') == Some(4)
                         && it.get(19..).is_some_and(|it| it.contains(['Z', '+', '-']))
                 };
-                let time = in_nanos(json)
+                let time = time_text(json)
                     .filter(has_zone)
                     .and_then(|it| it.parse::<Timestamp>().ok());
                 self.out.extend(
@@ -80,7 +82,7 @@ impl Encoder {
                 );
             }
             Shape::Duration => {
-                let time = in_nanos(json).and_then(|it| it.parse::<Duration>().ok());
+                let time = time_text(json).and_then(|it| it.parse::<Duration>().ok());
                 self.out.extend(
                     time.ok_or("expected a duration such as \"1.5s\"")?
                         .encode_to_vec(),
@@ -145,14 +147,16 @@ impl Encoder {
             if value.is_null() && (field.is_list || !has_null(&field.kind)) {
                 continue;
             }
+
             let oneof = declared.and_then(|it| it.field_descriptor_proto().oneof_index);
-            let twin = fields
+            let same_field = fields
                 .insert(field.number, (name, field, value))
                 .map(|it| it.0);
-            if let Some(other) = twin.or_else(|| oneofs.insert(oneof?, name)) {
+            if let Some(other) = same_field.or_else(|| oneofs.insert(oneof?, name)) {
                 return Err(format!("only one of {other} and {name} can be set").into());
             }
         }
+
         for (name, field, value) in fields.values() {
             self.field(field, value).map_err(|it| it.within(name))?;
         }
@@ -175,6 +179,7 @@ impl Encoder {
         } else if !field.is_list {
             return self.single(field, json, field.has_presence);
         }
+
         let items = json.as_array().ok_or("expected an array")?;
         if !field.is_packed {
             return items.iter().try_for_each(|it| self.single(field, it, true));
@@ -187,12 +192,15 @@ impl Encoder {
         )
     }
 
+    /// Writes one value of a field.
     fn single(&mut self, field: &Field, json: &Value, keep_default: bool) -> Result {
         self.entry(field.number, field.wire, keep_default, &mut |this| {
             this.value(&field.kind, json)
         })
     }
 
+    /// Writes a field's key, and then what `content` writes, with a length prefix or an end of
+    /// group if the wire type needs one. Without `keep_default`, a default value is left out.
     fn entry(
         &mut self,
         number: u32,
@@ -204,6 +212,8 @@ impl Encoder {
         encode_key(number, wire, &mut self.out);
         let start = self.out.len();
         content(self)?;
+
+        // The length is only known now, so append it and rotate it in front of the content.
         if wire == WireType::LengthDelimited {
             let length = self.out.len() - start;
             encode_varint(length as u64, &mut self.out);
@@ -211,6 +221,7 @@ impl Encoder {
         } else if wire == WireType::StartGroup {
             encode_key(number, WireType::EndGroup, &mut self.out);
         }
+
         // The default of every type is written as zeros.
         if !keep_default && self.out[start..].iter().all(|it| *it == 0) {
             self.out.truncate(before);
@@ -245,6 +256,8 @@ impl Encoder {
     }
 }
 
+/// The bits that encode a number, a boolean or an enum, or `None` if the JSON does not fit the
+/// type.
 fn bits(kind: &Kind, json: &Value) -> Option<u64> {
     let integer = || match json {
         Value::String(digits) => digits.parse::<i128>().ok(),
@@ -283,7 +296,7 @@ fn float<T: Float>(json: &Value) -> Option<T> {
 }
 
 /// The text of a time, unless it has a fraction of a nanosecond, which prost would drop.
-fn in_nanos(json: &Value) -> Option<&str> {
+fn time_text(json: &Value) -> Option<&str> {
     json.as_str().filter(|text| {
         let fraction = text.split_once('.').map_or("", |(_, rest)| rest);
         fraction

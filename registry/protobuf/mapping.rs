@@ -1,11 +1,12 @@
-//! What both directions share of Protobuf's JSON mapping (protobuf.dev/programming-guides/json).
+//! The parts of Protobuf's JSON mapping that encoding and decoding share
+//! (protobuf.dev/programming-guides/json).
 
 use prost_reflect::prost::encoding::WireType;
 use prost_reflect::{
     DescriptorPool, ExtensionDescriptor, FieldDescriptor, Kind, MessageDescriptor, OneofDescriptor,
 };
 
-/// An addition to the mapping: the fields that the schema lacks, in base64.
+/// An addition to the mapping: this member holds the fields that the schema lacks, in base64.
 pub const UNKNOWN: &str = "@unknown";
 pub const TYPE: &str = "@type";
 
@@ -13,9 +14,9 @@ pub const TYPE: &str = "@type";
 #[derive(PartialEq)]
 pub enum Shape {
     Object,
-    /// As its only field.
+    /// Written as the value of its only field.
     Wrapper(FieldDescriptor),
-    /// As the field that is set.
+    /// Written as the value of the field that is set.
     Value,
     Any,
     Timestamp,
@@ -24,7 +25,8 @@ pub enum Shape {
 }
 
 pub fn shape(message: &MessageDescriptor) -> Shape {
-    // These files are always the built-in ones, while any file could declare their names.
+    // Go by the file, not by the message's name: these files are always the built-in ones, but any
+    // file could declare the same names.
     match message
         .parent_file()
         .name()
@@ -63,7 +65,7 @@ pub fn has_null(kind: &Kind) -> bool {
 pub struct Field {
     pub number: u32,
     pub kind: Kind,
-    /// Of one value.
+    /// The wire type of a single value, also in a packed list.
     pub wire: WireType,
     pub is_list: bool,
     pub is_packed: bool,
@@ -108,13 +110,13 @@ pub fn camel_case(name: &str) -> String {
     let pairs = name
         .chars()
         .zip(" ".chars().chain(name.chars()))
-        .filter(|(it, _)| *it != '_');
+        .filter(|(letter, _)| *letter != '_');
     pairs
-        .map(|(it, before)| {
-            if before == '_' {
-                it.to_ascii_uppercase()
+        .map(|(letter, previous)| {
+            if previous == '_' {
+                letter.to_ascii_uppercase()
             } else {
-                it
+                letter
             }
         })
         .collect()
@@ -122,11 +124,12 @@ pub fn camel_case(name: &str) -> String {
 
 pub fn snake_case(name: &str) -> String {
     name.chars()
-        .flat_map(|it| {
-            it.is_ascii_uppercase()
+        .flat_map(|letter| {
+            letter
+                .is_ascii_uppercase()
                 .then_some('_')
                 .into_iter()
-                .chain([it.to_ascii_lowercase()])
+                .chain([letter.to_ascii_lowercase()])
         })
         .collect()
 }
@@ -139,6 +142,7 @@ pub struct ValueError {
 }
 
 impl ValueError {
+    /// Prepends the name of an enclosing field to the path. A long path is cut off at its front.
     pub fn within(mut self, name: &str) -> Self {
         if !self.path.starts_with(".…") {
             self.path = format!(

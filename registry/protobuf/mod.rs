@@ -33,10 +33,11 @@ type Result<T> = std::result::Result<T, String>;
 pub struct Schema {
     file: FileDescriptor,
     numbering: Numbering,
-    /// It was given in base64.
+    /// True if the schema was given as a descriptor in base64.
     is_descriptor: bool,
-    /// The print with every map as `map<…>`, and without a note.
+    /// The file as printed with every map as `map<…>`, and without `NOTE`.
     bare: String,
+    /// The text that is stored and returned.
     printed: String,
 }
 
@@ -61,11 +62,15 @@ impl Schema {
             return Ok(all().next().ok_or("The schema has no message.")?);
         };
         let name = name.trim_start_matches('.');
-        let mut short = all().filter(|message| message.name() == name);
+        let mut by_short_name = all().filter(|message| message.name() == name);
         (self.file.parent_pool().get_message_by_name(name))
             .filter(|message| message.parent_file() == self.file && !message.is_map_entry())
             .or_else(|| all().find(|message| local_name(message) == name))
-            .or_else(|| short.next().filter(|_| short.next().is_none()))
+            .or_else(|| {
+                by_short_name
+                    .next()
+                    .filter(|_| by_short_name.next().is_none())
+            })
             .ok_or_else(|| {
                 brief(format!(
                     "The schema has no message {name}. It has {}.",
@@ -104,6 +109,7 @@ impl Schema {
         let is_descriptor = implied.is_none();
         let bare = print::print(&file, &BTreeSet::new())?;
         let numbering = Numbering::new(&file, &implied.unwrap_or_default(), bare == text);
+
         let mut printed = if numbering.declared.is_empty() {
             bare.clone()
         } else {
@@ -128,7 +134,8 @@ impl Format for Schema {
             schema if schema.printed == text => return Ok(schema),
             schema => (schema.printed, schema.numbering, schema.is_descriptor),
         };
-        // Only the print is stored, so it must be the same schema when it is read again.
+
+        // Only the printed text is stored, so it must give the same schema when it is parsed again.
         let unprintable = "The schema cannot be stored as a .proto file.";
         match Self::read(&printed, imports) {
             Ok(schema) if schema.printed == printed && schema.numbering == numbering => Ok(Self {
@@ -148,6 +155,7 @@ impl Format for Schema {
         if !normalize {
             return print::sorted(&mut self.bare.lines(), print::section);
         }
+
         // Two orders have a meaning: records name their message by its position, and an enum's
         // first value is its default.
         let names = |siblings: &mut dyn Iterator<Item = MessageDescriptor>| {
@@ -182,7 +190,8 @@ impl Format for Schema {
     fn encode(&self, json: &str, payload: Payload) -> Result<Vec<u8>> {
         let message = self.message(payload.message)?;
         let mut bytes = encode::encode(&message, json).map_err(brief)?;
-        // This finds missing required fields, and all else that would make the record unreadable.
+        // Decoding the result finds missing required fields, and anything else that would make the
+        // record unreadable.
         decode::decode(&message, &bytes, false)?;
         if payload.has_indexes {
             bytes.splice(..0, wire::indexes(&self.numbering.indexes(&message)));
@@ -196,6 +205,7 @@ impl Format for Schema {
     }
 }
 
+/// The messages that a file declares, including nested ones, but without map entries.
 fn declared(file: &FileDescriptor) -> impl Iterator<Item = MessageDescriptor> {
     file.parent_pool()
         .all_messages()

@@ -1,11 +1,12 @@
 //! The indexes by which a record names its message.
 //!
-//! The entry of a map is a nested message, which shifts those after it. As in Confluent's registry
-//! and Java client, it counts if it is declared as a message or in a descriptor, and not if
-//! `map<…>` implies it.
+//! A map's entry type is a nested message, so it can shift the indexes of the messages after it. As
+//! in Confluent's registry and Java client, an entry has an index if the text declares it as a
+//! message, or if the schema is a descriptor. It has none if a `map<…>` field only implies it.
 //!
-//! tabmq 0.5.0 stored both kinds as `map<…>`, and counted them all. Its texts keep that meaning, so
-//! a newer text in which it matters begins with [`NOTE`].
+//! tabmq 0.5.0 stored both kinds as `map<…>`, and gave each an index. The texts that it stored keep
+//! that meaning. To tell them apart, a newer text in which the difference matters begins with
+//! [`NOTE`].
 
 use std::collections::BTreeSet;
 
@@ -20,19 +21,20 @@ pub const NOTE: &str = "// Message indexes do not count the entries of map<> fie
 /// The nested messages by their index.
 type Slots = Vec<Option<MessageDescriptor>>;
 
-/// The full names of the entries that come before a message.
+/// The map entries that could shift an index, because an ordinary nested message follows them. They
+/// are listed by their full names.
 #[derive(Default, PartialEq)]
 pub struct Numbering {
     pub declared: BTreeSet<String>,
     pub implied: BTreeSet<String>,
-    /// The text is of 0.5.0, and has such entries.
+    /// True if tabmq 0.5.0 stored the text, and it has such entries.
     pub is_old: bool,
 }
 
 impl Numbering {
     /// `implied` has the entries of all `map<…>` fields in the text.
     pub fn new(file: &FileDescriptor, implied: &BTreeSet<String>, is_bare_print: bool) -> Self {
-        let early = declared(file).flat_map(|outer| {
+        let shifting_entries = declared(file).flat_map(|outer| {
             let mut nested = Vec::from_iter(outer.child_messages());
             while nested.pop_if(|it| it.is_map_entry()).is_some() {}
             nested
@@ -40,7 +42,8 @@ impl Numbering {
                 .filter(|it| it.is_map_entry())
                 .map(|it| it.full_name().to_owned())
         });
-        let (implied, declared): (BTreeSet<_>, _) = early.partition(|name| implied.contains(name));
+        let (implied, declared): (BTreeSet<_>, _) =
+            shifting_entries.partition(|name| implied.contains(name));
         if is_bare_print && !implied.is_empty() {
             return Self {
                 is_old: true,
@@ -62,7 +65,7 @@ impl Numbering {
         let index = outer
             .child_messages()
             .take(position)
-            .filter(|it| self.counts(it))
+            .filter(|it| self.has_index(it))
             .count();
         [self.indexes(&outer), vec![index]].concat()
     }
@@ -111,38 +114,40 @@ impl Numbering {
         let Some(Value::List(list)) = proto.get_field_by_name_mut(field) else {
             return;
         };
-        let mut last = Vec::new();
+        let mut implied_entries = Vec::new();
         for (mut value, message) in std::mem::take(list).into_iter().zip(messages) {
             if let Value::Message(inner) = &mut value {
                 self.move_implied(inner, "nested_type", message.child_messages().collect());
             }
             if message.is_map_entry() && !self.declared.contains(message.full_name()) {
-                last.push(value);
+                implied_entries.push(value);
             } else {
                 list.push(value);
             }
         }
-        list.append(&mut last);
+        list.append(&mut implied_entries);
     }
 
-    fn counts(&self, message: &MessageDescriptor) -> bool {
+    fn has_index(&self, message: &MessageDescriptor) -> bool {
         !self.implied.contains(message.full_name())
     }
 
-    /// What writers mean by each index. An entry is never a record.
-    fn written(&self, outer: &MessageDescriptor) -> Slots {
-        let counted = outer.child_messages().filter(|it| self.counts(it));
+    /// The message that a writer means by each index. A map entry is `None`, because it is never a
+    /// record.
+    fn as_written(&self, outer: &MessageDescriptor) -> Slots {
+        let counted = outer.child_messages().filter(|it| self.has_index(it));
         counted
             .map(|it| Some(it).filter(|it| !it.is_map_entry()))
             .collect()
     }
 
-    /// An index that names nothing is from a client with a fixed rule: Go's counts all entries, and
-    /// JavaScript's none.
+    /// The message that a reader takes each index for. If an index names no message, it comes from
+    /// a client with a fixed rule, so those rules are tried next: Go's client counts all entries,
+    /// and JavaScript's counts none.
     fn read(&self, outer: &MessageDescriptor) -> Slots {
-        let mut written = self.written(outer).into_iter();
+        let mut written = self.as_written(outer).into_iter();
         let mut records = outer.child_messages().filter(|it| !it.is_map_entry());
-        let all = Self::default().written(outer).into_iter();
+        let all = Self::default().as_written(outer).into_iter();
         all.map(|nth| written.next().flatten().or(nth).or(records.next()))
             .collect()
     }
@@ -152,27 +157,27 @@ impl Schema {
     /// Whether a client that sent this schema may write with the id of `stored`, which has the same
     /// identity.
     ///
-    /// A registration can get a new id. A lookup cannot, so it is enough that no reader gets
-    /// another message.
+    /// A registration can get a new id, so it needs equal indexes. A lookup cannot, so for it, it
+    /// is enough that readers resolve each index to the intended message.
     pub fn may_use(&self, stored: &Self, is_lookup: bool) -> bool {
-        let ours = &self.numbering;
-        let theirs = &stored.numbering;
+        let sent_numbering = &self.numbering;
+        let stored_numbering = &stored.numbering;
         let is_read = || self.is_found_in(stored, Numbering::read);
-        if theirs.is_old {
+        if stored_numbering.is_old {
             // Java's reader does not count the entries that its writer declared.
             let is_kept = is_lookup || !self.declares_entries();
-            return !ours.implied.is_empty() || (is_kept && is_read());
+            return !sent_numbering.implied.is_empty() || (is_kept && is_read());
         }
-        self.is_found_in(stored, Numbering::written)
-            || (is_lookup && theirs.declared.is_empty() && is_read())
+        self.is_found_in(stored, Numbering::as_written)
+            || (is_lookup && stored_numbering.declared.is_empty() && is_read())
     }
 
     pub fn is_old(&self) -> bool {
         self.numbering.is_old
     }
 
-    /// Java's client prints such a text. With `normalize.schemas`, it counts no entries all the
-    /// same.
+    /// True for a text that declares a map entry as a message before another message, as Java's
+    /// client prints it. With `normalize.schemas`, that client still counts no entries.
     pub fn declares_entries(&self) -> bool {
         !self.is_descriptor && !self.numbering.declared.is_empty()
     }
@@ -182,25 +187,27 @@ impl Schema {
         (is_renumbered || self.numbering.is_old).then(|| format!("{NOTE}{}", self.bare))
     }
 
+    /// True if each index that this schema's writers use names the same message in the `slots` of
+    /// `stored`.
     fn is_found_in(
         &self,
         stored: &Self,
         slots: fn(&Numbering, &MessageDescriptor) -> Slots,
     ) -> bool {
         declared(&self.file).all(|outer| {
-            let other = stored
+            let stored_outer = stored
                 .file
                 .parent_pool()
                 .get_message_by_name(outer.full_name());
-            let found = other
+            let stored_slots = stored_outer
                 .map(|it| slots(&stored.numbering, &it))
                 .unwrap_or_default();
             self.numbering
-                .written(&outer)
+                .as_written(&outer)
                 .iter()
                 .enumerate()
                 .all(|(index, written)| {
-                    let name = found
+                    let name = stored_slots
                         .get(index)
                         .and_then(Option::as_ref)
                         .map(MessageDescriptor::name);

@@ -1,4 +1,5 @@
-//! Prints a descriptor as a .proto file. Messages keep their positions, as records refer to them.
+//! Prints a descriptor as a .proto file. Messages keep their order, because a record names its
+//! message by index.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -15,11 +16,12 @@ use crate::format::SCHEMA_BYTES_MAX;
 
 const FIELD_NUMBER_MAX: i32 = (1 << 29) - 1;
 
-/// The maps' entries that are named in `spelled` are printed as messages.
-pub fn print(file: &FileDescriptor, spelled: &BTreeSet<String>) -> Result<String> {
+/// Prints a file. `explicit_entries` names the map entries that are printed as messages of their
+/// own, and not as `map<…>` fields.
+pub fn print(file: &FileDescriptor, explicit_entries: &BTreeSet<String>) -> Result<String> {
     let mut printer = Printer {
         file,
-        spelled,
+        explicit_entries,
         out: String::new(),
         depth: 0,
     };
@@ -42,7 +44,8 @@ pub fn sorted(lines: &mut std::str::Lines, key: fn(&str) -> &str) -> String {
     statements.concat()
 }
 
-/// Java's client prints the statements of one section together, wherever they stood.
+/// The section of a statement, as a key for `sorted`. Java's client prints the statements of one
+/// section together, wherever they stood in the source.
 pub fn section(statement: &str) -> &str {
     let line = statement.lines().next().unwrap_or_default();
     match line.split_once(' ') {
@@ -59,7 +62,7 @@ type Pending = VecDeque<MessageDescriptor>;
 
 struct Printer<'a> {
     file: &'a FileDescriptor,
-    spelled: &'a BTreeSet<String>,
+    explicit_entries: &'a BTreeSet<String>,
     out: String,
     depth: usize,
 }
@@ -75,6 +78,7 @@ impl Printer<'_> {
         if !proto.package().is_empty() {
             self.line(&format!("package {};", proto.package()))?;
         }
+
         for (name, index) in proto.dependency.iter().zip(0..) {
             let public = if proto.public_dependency.contains(&index) {
                 "public "
@@ -91,8 +95,9 @@ impl Printer<'_> {
                 quoted(name.as_bytes())
             ))?;
         }
-        self.statements(&file.options())?;
-        self.rest(
+
+        self.option_statements(&file.options())?;
+        self.declarations(
             file.extensions().collect(),
             file.messages().collect(),
             file.enums().collect(),
@@ -100,7 +105,8 @@ impl Printer<'_> {
         file.services().try_for_each(|it| self.service(&it))
     }
 
-    fn rest(
+    /// Prints a scope's extensions, its messages that are still pending, and its enums.
+    fn declarations(
         &mut self,
         extensions: Vec<ExtensionDescriptor>,
         mut pending: Pending,
@@ -112,7 +118,7 @@ impl Printer<'_> {
         }
         for it in extensions {
             let proto = it.field_descriptor_proto();
-            self.advance(proto, &it.kind(), &mut pending)?;
+            self.messages_before(proto, &it.kind(), &mut pending)?;
             self.open(&format!("extend {}", proto.extendee()))?;
             self.field(
                 proto,
@@ -131,12 +137,14 @@ impl Printer<'_> {
         let proto = message.descriptor_proto();
         let mut pending = message.child_messages().collect();
         self.open(head)?;
-        self.statements(&message.options())?;
+        self.option_statements(&message.options())?;
+
         for field in proto
             .field
             .iter()
             .filter_map(|it| message.get_field(it.number() as u32))
         {
+            // All fields of a oneof are printed where its first field stands.
             let oneof = real_oneof(&field);
             let fields: Vec<FieldDescriptor> = match &oneof {
                 Some(oneof) if oneof.fields().next().as_ref() != Some(&field) => continue,
@@ -144,11 +152,11 @@ impl Printer<'_> {
                 None => vec![field],
             };
             if let Some(first) = fields.iter().find(|it| it.is_group() || it.is_map()) {
-                self.advance(first.field_descriptor_proto(), &first.kind(), &mut pending)?;
+                self.messages_before(first.field_descriptor_proto(), &first.kind(), &mut pending)?;
             }
             if let Some(oneof) = &oneof {
                 self.open(&format!("oneof {}", oneof.name()))?;
-                self.statements(&oneof.options())?;
+                self.option_statements(&oneof.options())?;
             }
             for it in fields {
                 self.field(
@@ -163,6 +171,7 @@ impl Printer<'_> {
                 self.close()?;
             }
         }
+
         for it in &proto.extension_range {
             self.range(
                 "extensions",
@@ -179,8 +188,8 @@ impl Printer<'_> {
                 FIELD_NUMBER_MAX,
             )?;
         }
-        self.reserved(&proto.reserved_name)?;
-        self.rest(
+        self.reserved_names(&proto.reserved_name)?;
+        self.declarations(
             message.child_extensions().collect(),
             pending,
             message.child_enums().collect(),
@@ -189,7 +198,7 @@ impl Printer<'_> {
     }
 
     /// Prints the messages that come before the one that a field declares.
-    fn advance(
+    fn messages_before(
         &mut self,
         field: &FieldDescriptorProto,
         kind: &Kind,
@@ -197,7 +206,7 @@ impl Printer<'_> {
     ) -> Result<()> {
         let count = self
             .declared_by(field, kind)
-            .and_then(|own| pending.iter().position(|it| it == own));
+            .and_then(|declared| pending.iter().position(|it| it == declared));
         self.messages(count.unwrap_or(0), pending)
     }
 
@@ -212,7 +221,7 @@ impl Printer<'_> {
                 return it.name().to_ascii_lowercase() == field.name();
             }
             it.is_map_entry()
-                && !self.spelled.contains(it.full_name())
+                && !self.explicit_entries.contains(it.full_name())
                 && it.child_messages().len() + it.child_enums().len() + it.child_extensions().len()
                     == 0
                 && field.label() == Label::Repeated
@@ -245,6 +254,7 @@ impl Printer<'_> {
                 quoted(field.json_name().as_bytes())
             ));
         }
+
         let label = match field.label() {
             Label::Repeated => "repeated ",
             Label::Required => "required ",
@@ -254,14 +264,18 @@ impl Printer<'_> {
         };
         let tail = format!("= {}{}", field.number(), bracketed(&settings));
         let is_group = field.r#type() == Type::Group;
+
         let head = match pending.pop_front_if(|it| self.declared_by(field, kind) == Some(it)) {
-            Some(own) if is_group => {
-                return self.message(&format!("{label}group {} {tail}", own.name()), &own);
+            Some(declared) if is_group => {
+                return self.message(
+                    &format!("{label}group {} {tail}", declared.name()),
+                    &declared,
+                );
             }
-            Some(own) => format!(
+            Some(declared) => format!(
                 "map<{:?}, {}>",
-                own.map_entry_key_field().kind(),
-                type_name(&own.map_entry_value_field().kind())
+                declared.map_entry_key_field().kind(),
+                type_name(&declared.map_entry_value_field().kind())
             ),
             None if is_group => {
                 return Err(format!(
@@ -276,7 +290,7 @@ impl Printer<'_> {
     fn enumeration(&mut self, enumeration: &EnumDescriptor) -> Result<()> {
         let proto = enumeration.enum_descriptor_proto();
         self.open(&format!("enum {}", proto.name()))?;
-        self.statements(&enumeration.options())?;
+        self.option_statements(&enumeration.options())?;
         for it in proto
             .value
             .iter()
@@ -293,13 +307,13 @@ impl Printer<'_> {
             .reserved_range
             .iter()
             .try_for_each(|it| self.range("reserved", it.start(), it.end(), i32::MAX))?;
-        self.reserved(&proto.reserved_name)?;
+        self.reserved_names(&proto.reserved_name)?;
         self.close()
     }
 
     fn service(&mut self, service: &ServiceDescriptor) -> Result<()> {
         self.open(&format!("service {}", service.name()))?;
-        self.statements(&service.options())?;
+        self.option_statements(&service.options())?;
         for method in service.methods() {
             let side = |streams, it: MessageDescriptor| {
                 format!(
@@ -311,7 +325,7 @@ impl Printer<'_> {
             let input = side(method.is_client_streaming(), method.input());
             let output = side(method.is_server_streaming(), method.output());
             self.open(&format!("rpc {}{input} returns {output}", method.name()))?;
-            self.statements(&method.options())?;
+            self.option_statements(&method.options())?;
             self.close()?;
         }
         self.close()
@@ -325,23 +339,25 @@ impl Printer<'_> {
         })
     }
 
-    fn reserved(&mut self, names: &[String]) -> Result<()> {
+    fn reserved_names(&mut self, names: &[String]) -> Result<()> {
         names
             .iter()
             .try_for_each(|it| self.line(&format!("reserved {};", quoted(it.as_bytes()))))
     }
 
-    fn statements(&mut self, options: &DynamicMessage) -> Result<()> {
+    fn option_statements(&mut self, options: &DynamicMessage) -> Result<()> {
         self.options(options)?
             .iter()
             .try_for_each(|it| self.line(&format!("option {it};")))
     }
 
+    /// The options as `name = value`. An extension's name gets a leading dot if an inner part of
+    /// the file's package would shadow its first part.
     fn options(&self, options: &DynamicMessage) -> Result<Vec<String>> {
         settings(options, " =", &|name| {
             let mut scopes = self.file.package_name().split('.').skip(1);
-            let is_hidden = scopes.any(|it| name.split('.').next() == Some(it));
-            format!("({}{name})", if is_hidden { "." } else { "" })
+            let is_shadowed = scopes.any(|it| name.split('.').next() == Some(it));
+            format!("({}{name})", if is_shadowed { "." } else { "" })
         })
     }
 
@@ -361,7 +377,7 @@ impl Printer<'_> {
 
     fn line(&mut self, line: &str) -> Result<()> {
         self.out.extend([&"  ".repeat(self.depth), line, "\n"]);
-        fits(self.out.len())
+        check_length(self.out.len())
     }
 }
 
@@ -384,8 +400,8 @@ fn bracketed(settings: &[String]) -> String {
     }
 }
 
-/// An assignment for each value in a message of options. prost-reflect's text format has no fixed
-/// order for maps.
+/// An assignment for each value in a message of options. prost-reflect's text format is not used,
+/// because it prints maps in no fixed order.
 fn settings(
     message: &DynamicMessage,
     sign: &str,
@@ -399,6 +415,7 @@ fn settings(
             owner.name()
         ));
     }
+
     let fields = message.fields().map(|(it, value)| match it.kind() {
         Kind::Message(group) if it.is_group() => (group.name().to_owned(), it.kind(), value),
         kind => (it.name().to_owned(), kind, value),
@@ -406,6 +423,7 @@ fn settings(
     let extensions = message
         .extensions()
         .map(|(it, value)| (extension(it.full_name()), it.kind(), value));
+
     let mut all = Vec::new();
     let mut length = 0;
     for (name, kind, value) in fields.chain(extensions) {
@@ -413,7 +431,7 @@ fn settings(
         let mut add = |text: String| {
             length += name.len() + text.len();
             all.push(format!("{name}{sign} {text}"));
-            fits(length)
+            check_length(length)
         };
         match (value, &kind) {
             (Value::List(items), _) => items.iter().try_for_each(|it| add(literal(it, &kind)?))?,
@@ -474,8 +492,8 @@ fn quoted(bytes: &[u8]) -> String {
     out + "\""
 }
 
-/// Full names and indentation make the print longer than its source.
-fn fits(length: usize) -> Result<()> {
+/// Limits the printed text, which full names and indentation make longer than its source.
+fn check_length(length: usize) -> Result<()> {
     if length > SCHEMA_BYTES_MAX {
         Err("The schema is too large with its names in full.".into())
     } else {

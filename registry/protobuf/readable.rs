@@ -7,8 +7,8 @@ use super::decode::Decoder;
 use super::mapping::ValueError;
 use super::wire::{Entry, bits, needs_indexes, read_indexes};
 
-/// JSON by field numbers, if the bytes are a message with fields. Numbers of a fixed width are in
-/// hex, as they may be floats.
+/// If the bytes are a message with fields, returns it as JSON with the field numbers as keys.
+/// Fixed-width numbers are in hex, as they may be floats.
 pub fn readable(mut bytes: &[u8], has_indexes: bool) -> Option<String> {
     if has_indexes && needs_indexes(bytes) {
         read_indexes(&mut bytes)?;
@@ -26,12 +26,12 @@ fn message(out: &mut Decoder, entries: &[Entry]) -> Result<(), ValueError> {
     out.nested(b"{}", &mut |out| {
         entries
             .chunk_by(|a, b| a.number == b.number)
-            .try_for_each(|own| {
-                out.key(&own[0].number.to_string())?;
-                match own {
+            .try_for_each(|field_entries| {
+                out.key(&field_entries[0].number.to_string())?;
+                match field_entries {
                     [one] => value(out, one),
                     _ => out.nested(b"[]", &mut |out| {
-                        own.iter().try_for_each(|it| value(out, it))
+                        field_entries.iter().try_for_each(|it| value(out, it))
                     }),
                 }
             })
@@ -40,10 +40,10 @@ fn message(out: &mut Decoder, entries: &[Entry]) -> Result<(), ValueError> {
 
 fn value(out: &mut Decoder, entry: &Entry) -> Result<(), ValueError> {
     let bits = bits(entry.value, entry.wire);
-    let text = |allowed: &str| {
+    let text = |allowed_controls: &str| {
         str::from_utf8(entry.value).ok().filter(|text| {
             text.chars()
-                .all(|it| !it.is_control() || allowed.contains(it))
+                .all(|it| !it.is_control() || allowed_controls.contains(it))
         })
     };
     match entry.wire {
@@ -51,7 +51,8 @@ fn value(out: &mut Decoder, entry: &Entry) -> Result<(), ValueError> {
         WireType::ThirtyTwoBit => out.string(&format!("{bits:#010x}")),
         WireType::SixtyFourBit => out.string(&format!("{bits:#018x}")),
         WireType::LengthDelimited if text("").is_some() => out.value(&Kind::String, entry.value),
-        // A line feed is also the most common tag, so such text comes second.
+        // The byte of a line feed is also the most common tag. So bytes with such control
+        // characters count as text only if they are not a message.
         _ => match out.budget.entries(&[entry.value]) {
             Ok(entries) => message(out, &entries),
             Err(_) => out.value(

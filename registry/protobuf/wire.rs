@@ -6,7 +6,7 @@ use super::Result;
 use crate::format::DEPTH_MAX;
 
 const STEPS_MAX: usize = 16 << 20;
-/// So a record has at most a million fields. A packed list counts as one.
+/// The cost of one field, which limits a record to about a million. A packed list counts as one.
 const ENTRY_STEPS: usize = 16;
 const TRUNCATED: &str = "the bytes end inside a value";
 
@@ -15,8 +15,9 @@ const TRUNCATED: &str = "the bytes end inside a value";
 pub struct Entry<'a> {
     pub number: u32,
     pub wire: WireType,
-    /// Without the key, a length or the end of a group.
+    /// The value's bytes, without the key, the length prefix or the end of a group.
     pub value: &'a [u8],
+    /// All bytes of the occurrence, from its key on.
     pub whole: &'a [u8],
 }
 
@@ -47,7 +48,7 @@ impl Budget {
         Ok(entries)
     }
 
-    /// Gives nothing at the end of `group`.
+    /// Reads one field. Returns `None` at the tag that ends `group`.
     fn entry<'a>(
         &mut self,
         rest: &mut &'a [u8],
@@ -79,6 +80,7 @@ impl Budget {
     }
 }
 
+/// Fails if `depth` exceeds the limit.
 pub fn nesting(depth: usize) -> Result<()> {
     if depth > DEPTH_MAX {
         Err(format!(
@@ -110,7 +112,7 @@ pub fn take<'a>(rest: &mut &'a [u8], wire: WireType) -> Result<&'a [u8]> {
     Ok(rest.split_off(..length).ok_or(TRUNCATED)?)
 }
 
-/// The bits of a number that `take` gave. No bytes are zero.
+/// The bits of a number whose bytes `take` returned. An empty slice counts as 0.
 pub fn bits(mut value: &[u8], wire: WireType) -> u64 {
     match wire {
         WireType::Varint if !value.is_empty() => decode_varint(&mut value).unwrap_or(0),
@@ -127,7 +129,8 @@ pub fn needs_indexes(bytes: &[u8]) -> bool {
     matches!(bytes, [0..8, ..])
 }
 
-/// A count and that many indexes, as zigzag varints. A count of 0 stands for the first message.
+/// Reads a count and that many indexes, as zigzag varints. A count of 0 stands for the first
+/// message.
 pub fn read_indexes(rest: &mut &[u8]) -> Option<Vec<usize>> {
     let mut next = || usize::try_from(decode_varint(rest).ok().filter(|it| it & 1 == 0)? / 2).ok();
     match next()? {
@@ -137,6 +140,7 @@ pub fn read_indexes(rest: &mut &[u8]) -> Option<Vec<usize>> {
     }
 }
 
+/// Encodes message indexes as `read_indexes` reads them.
 pub fn indexes(path: &[usize]) -> Vec<u8> {
     let path = if path == [0] { &[] } else { path };
     let mut out = Vec::new();

@@ -88,7 +88,7 @@ spec! {
         pub work_ms: Pace = 300,
         pub auto_ack: bool = false,
         pub fails_on: Vec<Number> = [],
-        /// From the end of the first attempt at a message; `None` for ever.
+        /// How long a message keeps failing after its first attempt has ended; `None` for ever.
         pub fails_for_ms: Option<Whole<1, 60_000>>,
         pub on_failure: OnFailure = "reject",
         pub crash_on: Option<Number>,

@@ -1,4 +1,4 @@
-//! What is known of a publisher or a worker, whether it runs or not.
+//! The state of a publisher or a worker that is kept across its restarts.
 
 use std::collections::VecDeque;
 

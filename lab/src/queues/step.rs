@@ -27,12 +27,12 @@ pub enum Step {
     Published {
         key: Name,
     },
-    /// Its connection has ended before the confirm.
+    /// The publisher has sent the message again, because its connection ended before the confirm.
     Republished,
     Confirmed,
 
     // Of the queue server.
-    /// It has read its journal, and takes connections.
+    /// The server has read its journal, and accepts connections.
     Loaded,
     Routed {
         exchange: Name,
@@ -63,7 +63,7 @@ pub enum Step {
     Rejected {
         requeue: Option<bool>,
     },
-    /// It has sent a copy: an output, a retry or a dead letter.
+    /// The worker has sent a copy: an output, a retry or a dead letter.
     Forwarded {
         to: Name,
     },

@@ -74,6 +74,7 @@ impl Audit {
         }
     }
 
+    /// Checks the records that the consumer has received, and polls for more.
     pub(super) fn gather(&mut self, world: &mut World, checker: &Checker) -> Checked {
         for (_, call, result) in self.handle.take_replies() {
             if call != self.poll {
@@ -115,12 +116,12 @@ impl Audit {
         Ok(())
     }
 
-    /// A record that the consumer has still to get.
+    /// Describes a record that the consumer has not received yet, if there is one.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
         let missing = checker
             .transactions
             .visible()
-            .find(|place| !self.seen.contains(place))?;
+            .find(|record| !self.seen.contains(record))?;
         Some(format!(
             "a consumer with read_committed has not got {} of {}",
             missing.0, missing.1

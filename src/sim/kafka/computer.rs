@@ -1,5 +1,5 @@
-//! The faults of an ordinary computer, as data. They are drawn beside those of `fault`, whose
-//! released enum can't grow.
+//! Faults of the computer that runs the brokers, as data: sleep, clock changes and storage trouble.
+//! They are separate from `FaultKind`, because that enum is public and can't get more variants.
 
 use std::fmt;
 
@@ -26,16 +26,16 @@ pub(crate) enum Kind {
     Jump { by_ms: i64 },
     /// All brokers end, and values in the storage of one are lost. See `outage`.
     Unreadable { seed: u64 },
-    /// A storage call holds up all later ones while the fault lasts. Hosts only report that, and go
+    /// A storage call blocks all later ones while the fault lasts. Hosts only report that, and go
     /// on waiting.
     Stall { broker: BrokerId },
-    /// The same, but the call never ends. The broker is restarted in the end.
+    /// Like `Stall`, but the call never returns. The broker is restarted when the fault ends.
     Hang { broker: BrokerId, seed: u64 },
 }
 
 impl ComputerFault {
-    /// Draws the faults of a seed, for every other one. The generator's constant leaves the seeds
-    /// that tests name without any.
+    /// Draws the faults of a seed. About half of all seeds have none. The random generator's
+    /// constant is chosen so that the seeds that tests name are among those.
     pub fn draw(seed: u64, brokers: usize, span: Duration) -> Vec<ComputerFault> {
         let mut rng = Rng::new(seed ^ 0x0c10_c030);
         let count = if rng.below(2) == 0 {

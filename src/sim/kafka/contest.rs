@@ -23,30 +23,32 @@ const TIMEOUT_MS: i32 = 5000;
 /// `brokers` may become voters. Does nothing without a leader.
 pub(super) fn begin(world: &mut World, brokers: usize, seed: u64) {
     let mut rng = Rng::new(seed);
-    let all: Vec<(BrokerId, &Broker)> = world
+    let live_brokers: Vec<(BrokerId, &Broker)> = world
         .ids()
         .into_iter()
         .filter_map(|id| Some((id, world.broker(id)?)))
         .collect();
-    let Some((leader, voters)) = leader_and_others(world) else {
+    let Some((leader, other_voters)) = leader_and_others(world) else {
         return;
     };
+
     let mut changes: Vec<Request> = Vec::new();
-    for (id, broker) in all
+    for (id, broker) in live_brokers
         .iter()
         .filter(|(id, _)| *id != leader && id.0 as usize <= brokers)
     {
         let directory = broker.quorum().directory();
-        let change = match voters.contains(id) {
-            true => remove(*id, directory),
-            false => add(*id, directory),
+        let change = match other_voters.contains(id) {
+            true => remove_voter_request(*id, directory),
+            false => add_voter_request(*id, directory),
         };
-        // The leader may accept the first change that reaches it.
+        // Shuffle the changes, because the leader may accept only the first one that reaches it.
         changes.insert(rng.below(changes.len() as u64 + 1) as usize, change);
     }
-    voters
+    other_voters
         .into_iter()
         .for_each(|voter| world.split(leader, voter));
+
     let conn = world.connect(leader);
     for (number, change) in changes.into_iter().enumerate() {
         // The responses do not matter: the log shows what was changed.
@@ -58,10 +60,10 @@ pub(super) fn begin(world: &mut World, brokers: usize, seed: u64) {
 
 /// Cuts the leader off from the other voters and stops its clock. Does nothing without a leader.
 pub(super) fn depose_unaware(world: &mut World) {
-    let Some((leader, voters)) = leader_and_others(world) else {
+    let Some((leader, other_voters)) = leader_and_others(world) else {
         return;
     };
-    voters
+    other_voters
         .into_iter()
         .for_each(|voter| world.split(leader, voter));
     world.stop_clock(leader);
@@ -78,7 +80,7 @@ fn leader_and_others(world: &World) -> Option<(BrokerId, Vec<BrokerId>)> {
     Some((leader, quorum.voters().filter(|id| *id != leader).collect()))
 }
 
-fn add(id: BrokerId, directory: Uuid) -> Request {
+fn add_voter_request(id: BrokerId, directory: Uuid) -> Request {
     let listener = Listener::default()
         .with_host(StrBytes::from_string(format!("broker-{id}")))
         .with_port(9092);
@@ -91,7 +93,7 @@ fn add(id: BrokerId, directory: Uuid) -> Request {
         .into()
 }
 
-fn remove(id: BrokerId, directory: Uuid) -> Request {
+fn remove_voter_request(id: BrokerId, directory: Uuid) -> Request {
     RemoveRaftVoterRequest::default()
         .with_cluster_id(None)
         .with_voter_id(id.0)

@@ -97,9 +97,9 @@ pub enum FaultKind {
 }
 
 /// A broker as the trace names it.
-struct Named<'a>(&'a BrokerId);
+struct BrokerName<'a>(&'a BrokerId);
 
-impl fmt::Display for Named<'_> {
+impl fmt::Display for BrokerName<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "broker {}", self.0)
     }
@@ -109,68 +109,92 @@ impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "at {:>5} ms, for {:>4} ms: ", self.at_ms, self.for_ms)?;
         match &self.kind {
-            FaultKind::Crash { broker, .. } => write!(f, "{} crashes", Named(broker)),
+            FaultKind::Crash { broker, .. } => write!(f, "{} crashes", BrokerName(broker)),
             FaultKind::CrashAfterIos { broker, ios, .. } => {
                 write!(
                     f,
                     "{} crashes after {ios} more storage operations",
-                    Named(broker)
+                    BrokerName(broker)
                 )
             }
             FaultKind::CrashAll { .. } => write!(f, "all brokers end"),
             FaultKind::CrashOthers { but, .. } => {
-                write!(f, "all brokers except {} crash", Named(but))
+                write!(f, "all brokers except {} crash", BrokerName(but))
             }
-            FaultKind::PowerLoss { broker, .. } => write!(f, "{} loses power", Named(broker)),
+            FaultKind::PowerLoss { broker, .. } => write!(f, "{} loses power", BrokerName(broker)),
             FaultKind::LoseStorage { broker, .. } => {
-                write!(f, "{} loses its storage", Named(broker))
+                write!(f, "{} loses its storage", BrokerName(broker))
             }
-            FaultKind::Stop { broker } => write!(f, "{} has a controlled shutdown", Named(broker)),
-            FaultKind::Pause { broker } => write!(f, "{} is paused", Named(broker)),
-            FaultKind::StopClock { broker } => write!(f, "{}'s clock stands still", Named(broker)),
+            FaultKind::Stop { broker } => {
+                write!(f, "{} has a controlled shutdown", BrokerName(broker))
+            }
+            FaultKind::Pause { broker } => write!(f, "{} is paused", BrokerName(broker)),
+            FaultKind::StopClock { broker } => {
+                write!(f, "{}'s clock stands still", BrokerName(broker))
+            }
             FaultKind::JumpClock { broker, by_ms } => {
-                write!(f, "{}'s clock jumps ahead by {by_ms} ms", Named(broker))
+                write!(
+                    f,
+                    "{}'s clock jumps ahead by {by_ms} ms",
+                    BrokerName(broker)
+                )
             }
             FaultKind::Cut { from, to } => {
-                write!(f, "messages from {} to {} are lost", Named(from), Named(to))
+                write!(
+                    f,
+                    "messages from {} to {} are lost",
+                    BrokerName(from),
+                    BrokerName(to)
+                )
             }
             FaultKind::CutBoth { a, b } => {
                 write!(
                     f,
                     "{} and {} are cut off from each other",
-                    Named(a),
-                    Named(b)
+                    BrokerName(a),
+                    BrokerName(b)
                 )
             }
             FaultKind::Isolate { broker } => {
-                write!(f, "{} is cut off from all others", Named(broker))
+                write!(f, "{} is cut off from all others", BrokerName(broker))
             }
             FaultKind::LinkDown { a, b } => {
-                write!(f, "the connections of {} and {} close", Named(a), Named(b))
+                write!(
+                    f,
+                    "the connections of {} and {} close",
+                    BrokerName(a),
+                    BrokerName(b)
+                )
             }
             FaultKind::SlowLink { a, b, by_ms } => {
                 write!(
                     f,
                     "the link of {} and {} is slower by up to {by_ms} ms",
-                    Named(a),
-                    Named(b)
+                    BrokerName(a),
+                    BrokerName(b)
                 )
             }
             FaultKind::HideFromClients { broker } => {
-                write!(f, "clients can't reach {}", Named(broker))
+                write!(f, "clients can't reach {}", BrokerName(broker))
             }
             FaultKind::DropClients { broker } => {
-                write!(f, "clients lose their connections to {}", Named(broker))
+                write!(
+                    f,
+                    "clients lose their connections to {}",
+                    BrokerName(broker)
+                )
             }
             FaultKind::SlowDisk { broker, by_ms } => {
                 write!(
                     f,
                     "{}'s storage is slower by up to {by_ms} ms",
-                    Named(broker)
+                    BrokerName(broker)
                 )
             }
-            FaultKind::FailDisk { broker } => write!(f, "{}'s writes fail", Named(broker)),
-            FaultKind::FullDisk { broker } => write!(f, "{}'s quota is used up", Named(broker)),
+            FaultKind::FailDisk { broker } => write!(f, "{}'s writes fail", BrokerName(broker)),
+            FaultKind::FullDisk { broker } => {
+                write!(f, "{}'s quota is used up", BrokerName(broker))
+            }
             FaultKind::KillConsumer {
                 index,
                 silent: false,
@@ -214,8 +238,8 @@ pub fn draw(rng: &mut Rng, brokers: usize, consumers: usize, span: Duration) -> 
     faults
 }
 
-/// A contest of voters, for one seed in `CONTESTS_ONE_IN`. It has its own generator, so that it
-/// does not change the rest of a seed's run.
+/// Draws a `FaultKind::ContestVoters` for one seed in `CONTESTS_ONE_IN`. It uses a random generator
+/// of its own, so that it does not change the rest of the seed's run.
 pub fn draw_contest(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
     let mut rng = Rng::new(seed ^ 0x5eed_c0de);
     (rng.below(CONTESTS_ONE_IN) == 0).then(|| Fault {
@@ -228,40 +252,52 @@ pub fn draw_contest(seed: u64, brokers: usize, span: Duration) -> Option<Fault> 
     })
 }
 
-/// The share of seeds with a contest of voters.
+/// One seed in this many has a contest of voters.
 const CONTESTS_ONE_IN: u64 = 6;
 
 /// For one seed in `RETURNS_ONE_IN`, a broker is paused while other brokers take over its
 /// leaderships. It returns while the quorum is between two leaders: either the other brokers have
-/// just crashed, or the old leader does not know of the new one. This has its own generator, too.
-/// The generator's constant leaves the seeds that tests name unchanged.
+/// just crashed, or the old leader does not know of the new one. The faults come from a random
+/// generator of their own, whose constant is chosen so that the seeds that tests name get none.
 pub fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
     let mut rng = Rng::new(seed ^ 0x5ea006c);
     if rng.below(RETURNS_ONE_IN) != 0 {
         return Vec::new();
     }
-    let any = BrokerId(1 + rng.below(brokers as u64) as i32);
-    let last = BrokerId(brokers as i32);
-    let (away, kind, for_ms, before_ms) = match rng.below(2) {
+
+    let random_broker = BrokerId(1 + rng.below(brokers as u64) as i32);
+    let last_broker = BrokerId(brokers as i32);
+    let (paused, kind, for_ms, resume_after_ms) = match rng.below(2) {
         // A voter would have to take part in the next election; the last broker is not a voter at
         // first.
-        0 if brokers > VOTERS => (last, FaultKind::DeposeUnaware, 3500, 1500 + rng.below(2000)),
+        0 if brokers > VOTERS => (
+            last_broker,
+            FaultKind::DeposeUnaware,
+            3500,
+            1500 + rng.below(2000),
+        ),
         _ => {
             let kind = FaultKind::CrashOthers {
-                but: any,
+                but: random_broker,
                 seed: rng.next_u64(),
             };
-            (any, kind, 20 + rng.below(200), 50 + rng.below(350))
+            (
+                random_broker,
+                kind,
+                20 + rng.below(200),
+                50 + rng.below(350),
+            )
         }
     };
+
     let at_ms = AWAY_MIN_MS + rng.below(span.as_millis() as u64 - AWAY_MIN_MS);
-    let back_ms = at_ms + before_ms;
-    let away_ms = (AWAY_MIN_MS + rng.below(2500)).min(back_ms);
+    let resume_at_ms = at_ms + resume_after_ms;
+    let pause_ms = (AWAY_MIN_MS + rng.below(2500)).min(resume_at_ms);
     vec![
         Fault {
-            at_ms: back_ms - away_ms,
-            for_ms: away_ms,
-            kind: FaultKind::Pause { broker: away },
+            at_ms: resume_at_ms - pause_ms,
+            for_ms: pause_ms,
+            kind: FaultKind::Pause { broker: paused },
         },
         Fault {
             at_ms,
@@ -271,15 +307,14 @@ pub fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
     ]
 }
 
-/// Long enough for the controller to fence the broker.
+/// The shortest pause in `draw_return`. It is long enough for the controller to fence the broker.
 const AWAY_MIN_MS: u64 = 1500;
-/// The share of seeds with such a return.
+/// One seed in this many has the faults of `draw_return`.
 const RETURNS_ONE_IN: u64 = 6;
 
-/// A broker that loses its storage, for one seed in `LOSSES_ONE_IN` without a contest. This has its
-/// own generator, too, with a constant that leaves the same seeds unchanged. (A voter without its
-/// storage can't vote. If a contest removed another voter in the meantime, no majority would be
-/// left.)
+/// Draws the loss of a broker's storage for one seed in `LOSSES_ONE_IN`, with a random generator
+/// like that of `draw_return`. Seeds with a contest of voters are left out: a voter without its
+/// storage can't vote, so if the contest removed another voter, no majority would be left.
 pub fn draw_loss(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
     let mut rng = Rng::new(seed ^ 0x1055_0c71);
     (rng.below(LOSSES_ONE_IN) == 0 && draw_contest(seed, brokers, span).is_none()).then(|| Fault {
@@ -292,7 +327,7 @@ pub fn draw_loss(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
     })
 }
 
-/// The share of seeds in which a broker loses its storage.
+/// One seed in this many has a broker that loses its storage.
 const LOSSES_ONE_IN: u64 = 4;
 
 fn draw_kind(rng: &mut Rng, brokers: usize, consumers: usize) -> FaultKind {
@@ -301,6 +336,7 @@ fn draw_kind(rng: &mut Rng, brokers: usize, consumers: usize) -> FaultKind {
     let broker = BrokerId(1 + first as i32);
     let other = BrokerId(1 + ((first + 1 + rng.below(count.max(2) - 1)) % count) as i32);
     let seed = rng.next_u64();
+
     match rng.below(30) {
         0..=3 => FaultKind::Crash { broker, seed },
         4..=7 => FaultKind::CrashAfterIos {
@@ -369,8 +405,8 @@ impl FaultKind {
                 world.jump_clock(broker, Duration::from_millis(by_ms));
             }
             FaultKind::Cut { from, to } => world.set_cut(from, to, true),
-            FaultKind::CutBoth { a, b } => cut_both(world, a, b, true),
-            FaultKind::Isolate { broker } => isolate(world, broker, true),
+            FaultKind::CutBoth { a, b } => set_cut_both(world, a, b, true),
+            FaultKind::Isolate { broker } => set_isolated(world, broker, true),
             FaultKind::LinkDown { a, b } => world.set_link_down(a, b, true),
             FaultKind::SlowLink { a, b, by_ms } => {
                 world.slow_link(a, b, Duration::from_millis(by_ms))
@@ -381,13 +417,13 @@ impl FaultKind {
                 world.slow_storage(broker, Duration::from_millis(by_ms));
             }
             FaultKind::FailDisk { broker } => {
-                fail(
+                set_write_error(
                     world,
                     broker,
                     Some(IoError::Other("the disk is broken".to_owned())),
                 );
             }
-            FaultKind::FullDisk { broker } => fill(world, broker, Some(1)),
+            FaultKind::FullDisk { broker } => fill_storage(world, broker, Some(1)),
             FaultKind::ContestVoters { brokers, seed } => contest::begin(world, brokers, seed),
             FaultKind::DeposeUnaware => contest::depose_unaware(world),
             FaultKind::KillConsumer { .. } => {}
@@ -431,8 +467,8 @@ impl FaultKind {
             FaultKind::Pause { broker } => world.resume(broker),
             FaultKind::StopClock { broker } => world.start_clock(broker),
             FaultKind::Cut { from, to } => world.set_cut(from, to, false),
-            FaultKind::CutBoth { a, b } => cut_both(world, a, b, false),
-            FaultKind::Isolate { broker } => isolate(world, broker, false),
+            FaultKind::CutBoth { a, b } => set_cut_both(world, a, b, false),
+            FaultKind::Isolate { broker } => set_isolated(world, broker, false),
             FaultKind::LinkDown { a, b } => world.set_link_down(a, b, false),
             FaultKind::SlowLink { a, b, .. } => world.slow_link(a, b, Duration::ZERO),
             FaultKind::HideFromClients { broker } => world.hide_from_clients(broker, false),
@@ -442,8 +478,8 @@ impl FaultKind {
                 world.heal_splits();
                 world.ids().into_iter().for_each(|id| world.start_clock(id));
             }
-            FaultKind::FailDisk { broker } => fail(world, broker, None),
-            FaultKind::FullDisk { broker } => fill(world, broker, None),
+            FaultKind::FailDisk { broker } => set_write_error(world, broker, None),
+            FaultKind::FullDisk { broker } => fill_storage(world, broker, None),
             FaultKind::JumpClock { .. }
             | FaultKind::DropClients { .. }
             | FaultKind::KillConsumer { .. } => {}
@@ -458,24 +494,24 @@ fn crash_all(world: &mut World, but: Option<BrokerId>, seed: u64) {
     }
 }
 
-fn cut_both(world: &mut World, a: BrokerId, b: BrokerId, cut: bool) {
+fn set_cut_both(world: &mut World, a: BrokerId, b: BrokerId, cut: bool) {
     world.set_cut(a, b, cut);
     world.set_cut(b, a, cut);
 }
 
-fn isolate(world: &mut World, broker: BrokerId, cut: bool) {
+fn set_isolated(world: &mut World, broker: BrokerId, cut: bool) {
     for other in world.ids().into_iter().filter(|id| *id != broker) {
-        cut_both(world, broker, other, cut);
+        set_cut_both(world, broker, other, cut);
     }
 }
 
-fn fill(world: &mut World, broker: BrokerId, after: Option<usize>) {
+fn fill_storage(world: &mut World, broker: BrokerId, after: Option<usize>) {
     if let Some(storage) = world.storage_mut(broker) {
         storage.fill_after(after);
     }
 }
 
-fn fail(world: &mut World, broker: BrokerId, error: Option<IoError>) {
+fn set_write_error(world: &mut World, broker: BrokerId, error: Option<IoError>) {
     if let Some(storage) = world.storage_mut(broker) {
         storage.fail_writes(error);
     }

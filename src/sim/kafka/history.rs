@@ -66,7 +66,7 @@ impl Committed {
         self.batches.get(&base)
     }
 
-    /// The batch that has `offset`, and begins before it.
+    /// The batch that contains `offset` and begins before it.
     pub fn batch_around(&self, offset: Offset) -> Option<&BatchMark> {
         self.batches
             .range(..offset)
@@ -123,39 +123,43 @@ impl History {
         if let Some(tp) = tp {
             self.names.insert(tp.clone(), log);
         }
-        let known = self.logs.entry(log).or_default();
-        known.tp = tp.cloned();
-        let mut new = Vec::new();
-        let mut pending = Vec::new();
+
+        let committed = self.logs.entry(log).or_default();
+        committed.tp = tp.cloned();
+
+        let mut plain_records = Vec::new();
+        let mut transactional_records = Vec::new();
         for (header, range) in batches(bytes).map_while(Result::ok) {
-            if header.base_offset < known.end {
+            if header.base_offset < committed.end {
                 continue;
             }
             if header.next_offset() > high_watermark {
                 break;
             }
-            known
+            committed
                 .batches
                 .insert(header.base_offset, BatchMark::from(&header));
-            known.end = header.next_offset();
-            known.ends.insert(epoch, known.end);
+            committed.end = header.next_offset();
+            committed.ends.insert(epoch, committed.end);
             if tp.is_some() && !header.is_control() {
                 // The invariant `replicas_agree` reports batches that can't be read.
                 let records = decode_records(&bytes.slice(range)).unwrap_or_default();
                 if header.is_transactional() {
-                    &mut pending
+                    &mut transactional_records
                 } else {
-                    &mut new
+                    &mut plain_records
                 }
                 .extend(records);
             }
         }
-        known.records.extend(
-            new.iter()
-                .chain(&pending)
+
+        committed.records.extend(
+            plain_records
+                .iter()
+                .chain(&transactional_records)
                 .map(|record| (record.offset, record.clone())),
         );
-        new
+        plain_records
     }
 }
 

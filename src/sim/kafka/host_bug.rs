@@ -11,7 +11,7 @@ pub enum HostBug {
     DateIgnoresSleep,
     /// A broker's monotonic clock moves ahead with the date.
     TimeoutsFollowDate,
-    /// A read that meets a lost value fails, as if the failure would pass.
+    /// A read of a lost value fails as if the failure were temporary.
     LostValueFailsReads,
     /// Writes wait without a limit for a call that never ends, also after a restart.
     WritesWaitForEver,
@@ -23,7 +23,7 @@ thread_local! {
 }
 
 impl HostBug {
-    /// Switches a bug on, for this thread, and any other off.
+    /// Switches one bug on for this thread, and any other off. `None` switches all off.
     pub fn switch_on(bug: Option<HostBug>) {
         ON.set(bug);
     }

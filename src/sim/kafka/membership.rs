@@ -18,7 +18,7 @@ use super::world::World;
 type Moves = Vec<(String, Vec<NewReplicas>)>;
 
 /// The pause between two steps.
-const LOOK: Duration = Duration::from_millis(150);
+const STEP_INTERVAL: Duration = Duration::from_millis(150);
 
 /// | state | leaves it when |
 /// |---|---|
@@ -47,10 +47,10 @@ pub struct Membership {
     call: Option<CallId>,
     joins_at: Instant,
     leaves_at: Instant,
-    look_at: Instant,
-    took: bool,
+    next_step_at: Instant,
+    has_taken_partitions: bool,
     /// The incarnation of the broker that was asked to stop.
-    stopped: u64,
+    stopped_incarnation: u64,
 }
 
 impl Membership {
@@ -69,9 +69,9 @@ impl Membership {
             call: None,
             joins_at,
             leaves_at,
-            look_at: joins_at,
-            took: false,
-            stopped: 0,
+            next_step_at: joins_at,
+            has_taken_partitions: false,
+            stopped_incarnation: 0,
         }
     }
 
@@ -80,8 +80,10 @@ impl Membership {
         match self.state {
             State::Away => Some(self.joins_at),
             // A call may still be in flight when it is time to leave.
-            State::Member if self.took => Some(self.leaves_at.max(self.look_at)),
-            _ => Some(self.look_at),
+            State::Member if self.has_taken_partitions => {
+                Some(self.leaves_at.max(self.next_step_at))
+            }
+            _ => Some(self.next_step_at),
         }
     }
 
@@ -103,31 +105,35 @@ impl Membership {
         for (_, call, result) in self.admin.take_replies() {
             if self.call == Some(call) {
                 self.call = None;
-                self.answered(result);
+                self.on_reply(result);
             }
         }
+
         if self.next_at().is_none_or(|at| at > world.now()) {
             return;
         }
-        self.look_at = world.now() + LOOK;
+        self.next_step_at = world.now() + STEP_INTERVAL;
         if self.call.is_some() {
             return;
         }
+
         match self.state {
             State::Away => {
                 world.join(self.config.clone());
                 self.state = State::Member;
             }
-            State::Member if !self.took => {
+            State::Member if !self.has_taken_partitions => {
                 if world.broker(self.id).is_some_and(Broker::is_running) {
-                    self.took = true;
-                    let moves =
-                        newest(world, self.id, replayed_max).map(|image| self.taken(image, rng));
-                    self.call(world, moves.unwrap_or_default());
+                    self.has_taken_partitions = true;
+                    let moves = newest_image(world, self.id, replayed_max)
+                        .map(|image| self.moves_to_broker(image, rng));
+                    self.reassign(world, moves.unwrap_or_default());
                 }
             }
             State::Member => self.state = State::Moving,
-            State::Moving | State::Stopping | State::Gone => self.move_on(world, replayed_max, rng),
+            State::Moving | State::Stopping | State::Gone => {
+                self.decommission(world, replayed_max, rng)
+            }
             State::Unregistering => {
                 let call = AdminCall::UnregisterBroker(self.id.0);
                 self.call = Some(self.admin.call(world, call));
@@ -135,43 +141,45 @@ impl Membership {
         }
     }
 
-    fn move_on(&mut self, world: &mut World, replayed_max: Offset, rng: &mut Rng) {
-        let Some(moves) =
-            newest(world, self.id, replayed_max).map(|image| self.given_away(image, rng))
+    fn decommission(&mut self, world: &mut World, replayed_max: Offset, rng: &mut Rng) {
+        let Some(moves) = newest_image(world, self.id, replayed_max)
+            .map(|image| self.moves_off_broker(image, rng))
         else {
             return;
         };
-        let there = world.broker(self.id).is_some();
+
+        let is_running = world.broker(self.id).is_some();
         match self.state {
-            State::Stopping if moves.is_empty() && !there => {
+            State::Stopping if moves.is_empty() && !is_running => {
                 world.retire(self.id);
                 self.state = State::Unregistering;
             }
             State::Moving | State::Stopping if moves.is_empty() => {
                 world.stop(self.id);
-                self.stopped = world.incarnation(self.id);
+                self.stopped_incarnation = world.incarnation(self.id);
                 self.state = State::Stopping;
             }
             // This incarnation is about to stop. If it were started again now, it would stop for
             // good afterwards.
-            State::Stopping if there && self.stopped == world.incarnation(self.id) => {}
+            State::Stopping
+                if is_running && self.stopped_incarnation == world.incarnation(self.id) => {}
             State::Stopping => {
                 world.start(self.id);
                 self.state = State::Moving;
-                self.call(world, moves);
+                self.reassign(world, moves);
             }
-            _ => self.call(world, moves),
+            _ => self.reassign(world, moves),
         }
     }
 
-    fn call(&mut self, world: &mut World, moves: Moves) {
+    fn reassign(&mut self, world: &mut World, moves: Moves) {
         if !moves.is_empty() {
             let call = AdminCall::AlterPartitionReassignments(moves);
             self.call = Some(self.admin.call(world, call));
         }
     }
 
-    fn answered(&mut self, result: Result<AdminReply, ClientError>) {
+    fn on_reply(&mut self, result: Result<AdminReply, ClientError>) {
         // An earlier call, whose response was lost, may have unregistered the broker.
         let done = match &result {
             Ok(_) => true,
@@ -182,16 +190,16 @@ impl Membership {
         }
     }
 
-    /// Some partitions that the joining broker takes over, each from one other broker.
-    fn taken(&self, image: &MetadataImage, rng: &mut Rng) -> Moves {
+    /// Draws the partitions that the joining broker takes over, each from one other broker.
+    fn moves_to_broker(&self, image: &MetadataImage, rng: &mut Rng) -> Moves {
         let mut moves = Vec::new();
         for (_, topic, partition, state) in image.partitions() {
             if state.replicas.len() < 3 || state.is_reassigning() || rng.below(3) == 0 {
                 continue;
             }
             let mut replicas: Vec<i32> = state.replicas.iter().map(|id| id.0).collect();
-            let at = rng.below(replicas.len() as u64) as usize;
-            if let Some(replaced) = replicas.get_mut(at) {
+            let index = rng.below(replicas.len() as u64) as usize;
+            if let Some(replaced) = replicas.get_mut(index) {
                 *replaced = self.id.0;
             }
             moves.push((topic.name.to_string(), vec![(partition.0, Some(replicas))]));
@@ -199,9 +207,9 @@ impl Membership {
         moves
     }
 
-    /// Moves all partitions of the leaving broker to others, and repeats the moves that are in
-    /// progress. Empty when no partition names the broker.
-    fn given_away(&self, image: &MetadataImage, rng: &mut Rng) -> Moves {
+    /// The moves that take all partitions off the leaving broker, including those in progress.
+    /// Empty when no partition names the broker.
+    fn moves_off_broker(&self, image: &MetadataImage, rng: &mut Rng) -> Moves {
         let others: Vec<BrokerId> = image
             .brokers()
             .map(|(id, _)| id)
@@ -216,13 +224,13 @@ impl Membership {
             let mut replicas: Vec<i32> =
                 state.replicas.iter().filter(stays).map(|id| id.0).collect();
             if !state.removing.contains(&self.id) {
-                let free: Vec<BrokerId> = others
+                let candidates: Vec<BrokerId> = others
                     .iter()
                     .copied()
                     .filter(|id| !replicas.contains(&id.0))
                     .collect();
-                let at = rng.below(free.len() as u64) as usize;
-                replicas.extend(free.get(at).map(|id| id.0));
+                let index = rng.below(candidates.len() as u64) as usize;
+                replicas.extend(candidates.get(index).map(|id| id.0));
             }
             moves.push((topic.name.to_string(), vec![(partition.0, Some(replicas))]));
         }
@@ -232,8 +240,8 @@ impl Membership {
 
 /// The newest image among the other brokers; `None` while all of them have replayed less than
 /// `replayed_max`.
-fn newest(world: &World, but: BrokerId, replayed_max: Offset) -> Option<&MetadataImage> {
-    let others = world.ids().into_iter().filter(|id| *id != but);
+fn newest_image(world: &World, except: BrokerId, replayed_max: Offset) -> Option<&MetadataImage> {
+    let others = world.ids().into_iter().filter(|id| *id != except);
     let newest = others
         .filter_map(|id| world.broker(id))
         .max_by_key(|broker| broker.replayed())?;

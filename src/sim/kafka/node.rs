@@ -13,8 +13,9 @@ use super::storage::FaultyStorage;
 /// A steady clock: it never goes back, but it may stand still, and jump ahead.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Clock {
+    /// How far this clock is ahead of the world's time.
     ahead_ms: i64,
-    /// The part of that which comes from the date at the start: see `wall_clock`.
+    /// The part of `ahead_ms` that comes from the date at the process's start: see `wall_clock`.
     origin_ms: i64,
     stopped_at: Option<Instant>,
 }
@@ -54,8 +55,8 @@ impl Clock {
         self.origin_ms
     }
 
-    /// Makes this the clock of a process that starts while the date is so far ahead of the world's
-    /// time.
+    /// Makes this the clock of a process that starts while the date is `origin_ms` ahead of the
+    /// world's time.
     pub(super) fn set_origin(&mut self, origin_ms: i64) {
         self.shift(origin_ms - self.origin_ms);
         self.origin_ms = origin_ms;
@@ -88,16 +89,17 @@ pub(super) struct Node {
     /// `None` while the broker is stopped or crashed.
     pub(super) broker: Option<Broker>,
     pub(super) incarnation: u64,
-    /// In the world's time.
+    /// When the current incarnation started, in the world's time.
     pub(super) started_at: Instant,
-    /// In the world's time.
+    /// When the broker needs its next tick, in the world's time.
     pub(super) wake_at: Option<Instant>,
     pub(super) clock: Clock,
     /// When the pause began, by the broker's clock. During a pause the host holds all inputs back.
     pub(super) paused_at: Option<Instant>,
+    /// The inputs that arrived during the pause.
     pub(super) held: VecDeque<Input>,
     pub(super) crash: Option<ArmedCrash>,
-    /// The most by which a fault delays each storage operation.
+    /// The longest extra delay that a fault adds to a storage operation.
     pub(super) storage_slower: Duration,
     /// How long each turn keeps the broker's thread busy.
     pub(super) turn_takes: Duration,
@@ -134,7 +136,7 @@ impl Node {
         self.broker = self
             .storage
             .open(now)
-            .map(|found| Broker::new(self.config.clone(), found, seed, now));
+            .map(|recovered| Broker::new(self.config.clone(), recovered, seed, now));
     }
 
     /// Ends the broker's incarnation.

@@ -15,7 +15,7 @@ use super::invariants::stored_end;
 use super::storage::{FaultyStorage, MemoryStorage};
 use super::world::World;
 
-/// The share of seeds without a contest of voters that have an outage of their own.
+/// Of the seeds without a contest of voters, one in this many gets an additional outage.
 const OUTAGES_ONE_IN: u64 = 3;
 
 /// Draws an outage with its own generator, so that it does not change the seed's other faults.
@@ -34,16 +34,17 @@ pub(super) fn draw(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
 #[derive(Debug, Clone)]
 pub(super) struct Outage {
     rng: Rng,
+    /// The broker whose storage is to be damaged.
     victim: Option<BrokerId>,
-    /// True if the damage is that values can't be read any more.
+    /// True if the damage makes stored values unreadable. Otherwise it deletes or corrupts them.
     pub(super) loses_values: bool,
-    /// The number of all brokers' starts at the beginning.
+    /// How often brokers had been started when the outage began, in total.
     starts: u64,
 }
 
 impl Outage {
-    /// Ends all brokers. `can_spare`: true for a broker without whose storage the cluster still has
-    /// everything.
+    /// Ends all brokers, and picks the victim. `can_spare` is true for a broker whose storage the
+    /// cluster can lose without losing data.
     pub(super) fn begin(
         world: &mut World,
         seed: u64,
@@ -52,14 +53,18 @@ impl Outage {
     ) -> Outage {
         let mut rng = Rng::new(!seed);
         let ids = world.ids();
-        let spared = |id: &BrokerId| can_spare(world, *id);
+        let is_expendable = |id: &BrokerId| can_spare(world, *id);
         let victim = match loses_values {
             true => pick(
                 &mut rng,
-                &ids.iter().copied().filter(spared).collect::<Vec<_>>(),
+                &ids.iter()
+                    .copied()
+                    .filter(is_expendable)
+                    .collect::<Vec<_>>(),
             ),
-            false => pick(&mut rng, &ids).filter(spared),
+            false => pick(&mut rng, &ids).filter(is_expendable),
         };
+
         match rng.below(2) {
             0 => FaultKind::CrashAll { seed }.begin(world),
             _ => ids.iter().for_each(|id| world.halt(*id)),
@@ -68,7 +73,7 @@ impl Outage {
             rng,
             victim,
             loses_values,
-            starts: starts(world),
+            starts: total_starts(world),
         }
     }
 
@@ -76,24 +81,27 @@ impl Outage {
     /// has run meanwhile.
     pub(super) fn settle(&self, world: &mut World) -> Option<BrokerId> {
         world.ids().into_iter().for_each(|id| world.crash(id));
-        self.victim.filter(|_| starts(world) == self.starts)
+        self.victim.filter(|_| total_starts(world) == self.starts)
     }
 
-    /// Damages a broker's storage, and says how.
+    /// Damages a broker's storage, and returns a description of the damage.
     pub(super) fn damage(&mut self, world: &mut World, id: BrokerId) -> String {
         let rng = &mut self.rng;
         if !self.loses_values && rng.below(3) == 0 {
             world.lose_storage(id);
             return "all of it is deleted".to_owned();
         }
-        // A voter can't notice that its last records are gone. A majority without them then elects
-        // a leader, if the voter that has them stays away.
+
+        // Spare the metadata log if another broker has a shorter one. A voter can't notice that its
+        // last records are gone, so a majority without these records could elect a leader while the
+        // voter that has them is still down.
         let end = |id| stored_end(world, id, LogId::METADATA);
         let spares_metadata = world.ids().into_iter().any(|other| end(other) < end(id));
         let Some(storage) = world.storage_mut(id) else {
             return String::new();
         };
-        let mut done = Vec::new();
+
+        let mut descriptions = Vec::new();
         let damage = if self.loses_values {
             lose_value
         } else {
@@ -101,9 +109,10 @@ impl Outage {
         };
         for log in storage.log_ids() {
             if rng.below(2) == 0 && !(spares_metadata && log == LogId::METADATA) {
-                done.extend(damage(storage, log, rng).map(|what| format!("{log} {what}")));
+                descriptions.extend(damage(storage, log, rng).map(|what| format!("{log} {what}")));
             }
         }
+
         for key in [QUORUM_STATE_KEY, HIGH_WATERMARK_CHECKPOINT_KEY] {
             if rng.below(4) == 0 {
                 storage.tamper(IoOp::WriteMeta {
@@ -111,10 +120,10 @@ impl Outage {
                     value: Bytes::new(),
                     flush: true,
                 });
-                done.push(format!("{key} is emptied"));
+                descriptions.push(format!("{key} is emptied"));
             }
         }
-        done.join("; ")
+        descriptions.join("; ")
     }
 
     /// When each broker starts again: all at once, in quick succession, or more than a session
@@ -187,6 +196,7 @@ fn lose_value(storage: &mut FaultyStorage, log: LogId, rng: &mut Rng) -> Option<
         });
         return Some(format!("can't read the row of segment {base}"));
     }
+
     // The newest chunk is a case of its own: the log can't tell where it ended.
     let chunk = if rng.below(3) == 0 {
         storage.last_chunk(log)
@@ -205,7 +215,7 @@ fn lose_value(storage: &mut FaultyStorage, log: LogId, rng: &mut Rng) -> Option<
     Some(format!("can't read the chunk at {base}"))
 }
 
-fn starts(world: &World) -> u64 {
+fn total_starts(world: &World) -> u64 {
     world
         .ids()
         .into_iter()

@@ -1,5 +1,5 @@
-//! A program that reads, processes and writes, in some runs. It reads `ledger` in a group, and
-//! sends one result for each record together with the group's offset in a transaction
+//! A consume-transform-produce program, which some runs have. It reads the topic `ledger` in a
+//! group. In one transaction, it sends a result for each record and commits the group's offset
 //! (`invariants/exactly_once.rs`).
 //!
 //! ```text
@@ -24,7 +24,7 @@ use super::records::TraceLines;
 use super::workers::LEDGER;
 use super::world::World;
 
-/// The group, and the transactional id.
+/// The id of the group, and also the transactional id.
 const RELAY: &str = "relay";
 const TIMEOUT: Duration = Duration::from_millis(1500);
 const WAIT: Duration = Duration::from_millis(500);
@@ -61,10 +61,10 @@ pub(super) struct Relay {
     producer: ProducerOptions,
     consumer: ConsumerOptions,
     processes: Vec<Process>,
-    started: u64,
+    processes_started: u64,
     running: bool,
     /// True once the workload has chosen a process to abandon its transaction.
-    abandons: bool,
+    has_abandoned: bool,
 }
 
 impl Relay {
@@ -88,16 +88,16 @@ impl Relay {
             producer,
             consumer,
             processes: Vec::new(),
-            started: 0,
+            processes_started: 0,
             running: true,
-            abandons: false,
+            has_abandoned: false,
         }
     }
 
     /// Starts a process that takes over the transactional id.
     pub(super) fn start(&mut self, world: &mut World, clients: &mut Clients) {
-        self.started += 1;
-        let name = format!("{RELAY} {}", self.started);
+        self.processes_started += 1;
+        let name = format!("{RELAY} {}", self.processes_started);
         let protocol = GroupProtocol::Consumer {
             member_id: name.clone(),
             assignor: None,
@@ -120,7 +120,7 @@ impl Relay {
         });
     }
 
-    /// Replaces no more processes that work.
+    /// Stops replacing processes at random.
     pub(super) fn stop(&mut self) {
         self.running = false;
     }
@@ -133,27 +133,32 @@ impl Relay {
         trace: &mut TraceLines,
         checker: &Checker,
     ) {
-        let mut starts = false;
+        let mut needs_new_process = false;
         let newest = self.processes.len().saturating_sub(1);
-        for (at, process) in self.processes.iter_mut().enumerate() {
-            let before = process.step;
+        for (index, process) in self.processes.iter_mut().enumerate() {
+            let previous_step = process.step;
             process.gather(world, trace);
-            if process.step == before || at != newest {
+            if process.step == previous_step || index != newest {
                 continue;
             }
+
             if self.running && self.rng.below(STEPS_PER_PROCESS) == 0 {
-                starts = true;
+                needs_new_process = true;
                 if self.rng.below(2) == 0 {
                     process.step = Step::Ended;
                 }
             }
-            starts |= process.step == Step::Ended && before != Step::Abandoning;
-            let is_idle = matches!(process.step, Step::Reading(_)) && missing(checker).is_none();
-            if is_idle && !self.running && !std::mem::replace(&mut self.abandons, true) {
+            needs_new_process |= process.step == Step::Ended && previous_step != Step::Abandoning;
+
+            // When all work is done, the last process leaves a transaction open, once.
+            let is_idle =
+                matches!(process.step, Step::Reading(_)) && first_without_result(checker).is_none();
+            if is_idle && !self.running && !std::mem::replace(&mut self.has_abandoned, true) {
                 process.send(world, -1..0);
                 process.step = Step::Abandoning;
             }
         }
+
         for process in self
             .processes
             .extract_if(.., |process| process.step == Step::Ended)
@@ -162,21 +167,26 @@ impl Relay {
             clients.kill(world, &process.producer);
             clients.kill(world, &process.consumer);
         }
+
         // A record may arrive after the last process has ended.
-        if starts || (self.abandons && self.processes.is_empty() && missing(checker).is_some()) {
+        if needs_new_process
+            || (self.has_abandoned
+                && self.processes.is_empty()
+                && first_without_result(checker).is_some())
+        {
             self.start(world, clients);
         }
     }
 
-    /// The work that is still missing; `None` when each record has its result.
+    /// Describes what the run still waits for, or returns `None` when each record has its result.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
-        missing(checker)
+        first_without_result(checker)
             .map(|offset| format!("record {offset} of {LEDGER} has no committed result"))
     }
 }
 
 /// The first record without a committed result.
-fn missing(checker: &Checker) -> Option<i64> {
+fn first_without_result(checker: &Checker) -> Option<i64> {
     let next = checker.exactly_once.next();
     (next
         < checker
@@ -196,6 +206,7 @@ impl Process {
                 Step::Ended
             };
         }
+
         for (when, call, result) in self.consumer.take_replies() {
             if self.step != Step::Reading(call) {
                 continue;
@@ -224,7 +235,7 @@ impl Process {
                     .call(world, ProducerCall::End { commit: true });
                 Step::Committing
             }
-            Step::Sending(open) => Step::Sending(open - 1),
+            Step::Sending(pending) => Step::Sending(pending - 1),
             Step::Committing => {
                 self.producer.call(world, ProducerCall::Begin);
                 Step::Beginning
@@ -234,7 +245,8 @@ impl Process {
     }
 
     fn read(&mut self, world: &mut World) -> Step {
-        // The group's offset is final only now that the producer has fenced its predecessors.
+        // Join the group only after the first `Begin`. Until the producer has fenced its
+        // predecessors, they could still change the group's offset.
         if !std::mem::replace(&mut self.has_joined, true) {
             let topics = vec![TopicName::from(LEDGER)];
             self.consumer.call(
@@ -265,13 +277,15 @@ impl Process {
                 next,
             },
         );
+
         // A consumer that joins again during a transaction gets that transaction's records again.
-        let new = first.max(self.next)..next;
-        if new.is_empty() {
+        let unprocessed = first.max(self.next)..next;
+        if unprocessed.is_empty() {
             return self.read(world);
         }
+
         self.next = next;
-        self.send(world, new);
+        self.send(world, unprocessed);
         let offsets = vec![(batch.topic.clone(), 0, next)];
         self.producer.call(
             world,

@@ -10,8 +10,8 @@ const TRACE_LINES: usize = 80;
 pub struct Failure {
     /// The seed of the run.
     pub seed: u64,
-    /// The plan with only the faults that the violation needs. Those of the computer are only in
-    /// `kept`.
+    /// The plan with only the faults that the violation needs. It lacks the `ComputerFault`s, which
+    /// only `kept` names.
     pub plan: Plan,
     /// The numbers of these faults in the seed's list.
     pub kept: Vec<usize>,
@@ -54,17 +54,17 @@ pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> F
     };
 
     let mut best = outcome;
-    let mut at = kept.len();
-    while at > 0 {
-        at -= 1;
+    let mut index = kept.len();
+    while index > 0 {
+        index -= 1;
         let mut fewer = kept.clone();
-        fewer.remove(at);
+        fewer.remove(index);
         let (outcome, _) = plan.with_faults(&fewer).run(false);
         if outcome.violation.is_some() && invariant(&outcome) == invariant(&best) {
             kept = fewer;
             best = outcome;
             // Without this fault, others may not be needed either.
-            at = kept.len();
+            index = kept.len();
         }
     }
 

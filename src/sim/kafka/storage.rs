@@ -52,8 +52,8 @@ pub struct FaultyStorage {
     poisoned: BTreeSet<LogId>,
     disk: Option<Box<Disk>>,
     wal_model: Option<Box<WalModel>>,
-    faults: VecDeque<IoError>,
-    failing: Option<IoError>,
+    next_write_errors: VecDeque<IoError>,
+    write_error: Option<IoError>,
     deletions_refused: bool,
     quota: Option<Quota>,
     writes: u64,
@@ -80,6 +80,7 @@ struct Quota {
     full_after: Option<usize>,
     reserve_bytes: usize,
     headroom_bytes: usize,
+    /// How many parts of the reserve have been released.
     released: usize,
     space: Space,
 }
@@ -105,12 +106,13 @@ impl FaultyStorage {
             }
             return IoResult::Read(chunks);
         }
+
         self.writes += 1;
         let refused = self.deletions_refused && matches!(op, IoOp::DeleteLog { .. });
         let refused = refused.then(|| IoError::Other("deletions are refused".to_owned()));
         let fault = refused
-            .or_else(|| self.faults.pop_front())
-            .or_else(|| self.failing.clone());
+            .or_else(|| self.next_write_errors.pop_front())
+            .or_else(|| self.write_error.clone());
         let error = match (fault, &op) {
             (Some(fault), _) => fault,
             (None, IoOp::Append { log, .. }) if self.poisoned.contains(log) => IoError::Poisoned,
@@ -120,6 +122,7 @@ impl FaultyStorage {
             }
             _ => IoError::QuotaExceeded,
         };
+
         self.poisoned.extend(op.log());
         IoResult::Failed(error)
     }
@@ -134,6 +137,7 @@ impl FaultyStorage {
                 disk.flushed.execute(oldest);
             }
         }
+
         if let IoOp::Truncate { log, .. } | IoOp::DeleteLog { log } = &op {
             self.poisoned.remove(log);
         }
@@ -143,13 +147,13 @@ impl FaultyStorage {
         self.stored.execute(op);
     }
 
-    /// From now on each write also goes through the write-ahead log. It is a panic if that reads or
-    /// opens anything else.
+    /// From now on each write also goes through the write-ahead log. The storage panics if reading
+    /// or opening through that log gives other contents.
     pub fn use_journal(&mut self, seed: u64) {
         self.wal_model = Some(Box::new(WalModel::new(self.stored.clone(), seed)));
     }
 
-    /// Follows a change that was no write.
+    /// Rebuilds the write-ahead log after the contents have changed other than by a write.
     fn reset_wal(&mut self) {
         if let Some(wal_model) = &mut self.wal_model {
             wal_model.reset(self.stored.clone());
@@ -192,16 +196,19 @@ impl FaultyStorage {
         else {
             return;
         };
+
         chunks.truncate(rng.below(chunks.len() as u64 + 1) as usize);
         if let Some(last) = chunks.last_mut() {
             let kept = 1 + rng.below(last.bytes.len().max(2) as u64 - 1) as usize;
             last.bytes = last.bytes.slice(..kept.min(last.bytes.len()));
         }
+
         let mut rows = if rng.below(2) == 0 { rows } else { Vec::new() };
         // The parts are written in order: the row of a segment exists only if the segments below it
         // do.
         let end = chunks.last().map(|chunk| chunk.base);
         rows.retain(|row| end.is_some_and(|end| row.base <= end));
+
         self.commit(IoOp::Append {
             log,
             chunks,
@@ -227,6 +234,7 @@ impl FaultyStorage {
         if self.unreadable.is_empty() {
             return Some(self.recovered().into());
         }
+
         let storage = RefCell::new(std::mem::take(self));
         let mut lost = Vec::new();
         let opened = at_once(open_logs_with(&storage, date, &mut |log, chunks| {
@@ -238,6 +246,7 @@ impl FaultyStorage {
             );
         }));
         *self = storage.into_inner();
+
         let mut opened = opened.ok()?;
         for (log, base) in lost {
             opened.logs.get_mut(&log)?.note_stored(base.plus(1));
@@ -248,12 +257,12 @@ impl FaultyStorage {
     /// Lets the next write, to a log or of a small value, fail with `error`. Each further call lets
     /// one more write fail.
     pub fn fail_next_write(&mut self, error: IoError) {
-        self.faults.push_back(error);
+        self.next_write_errors.push_back(error);
     }
 
     /// Lets every write fail with `error`; `None` ends this.
     pub fn fail_writes(&mut self, error: Option<IoError>) {
-        self.failing = error;
+        self.write_error = error;
     }
 
     /// Lets the storage reach its quota after `writes` more writes; `None` removes the quota.
@@ -288,7 +297,7 @@ impl FaultyStorage {
         self.quota.is_some_and(|quota| quota.space.is_full())
     }
 
-    /// Sets the reserve aside again if there is room. Returns `is_full`.
+    /// Sets the reserve aside again if there is room. Returns whether the storage is still full.
     pub fn look_for_room(&mut self) -> bool {
         let size = self.is_full().then(|| self.size_bytes());
         if let (Some(size), Some(quota)) = (size, &mut self.quota) {
@@ -318,19 +327,23 @@ impl FaultyStorage {
         let Some(mut quota) = self.quota.take() else {
             return true;
         };
+
         let size = self.size_bytes();
         quota.full_after = quota.full_after.map(|left| left.saturating_sub(1));
         if quota.full_after == Some(0) {
             quota.full_after = None;
             quota.bytes = size + RESERVE_BYTES;
         }
+
         let part = quota.reserve_bytes / PARTS;
         let fits = loop {
             let set_aside = quota.reserve_bytes - quota.released * part;
-            let needs = bytes_put(op);
+            let needed_bytes = bytes_written(op);
             // As in browsers, an operation that adds nothing needs no room, even when the storage
             // is full.
-            if quota.space.takes(op) && (needs == 0 || size + set_aside + needs <= quota.bytes) {
+            if quota.space.takes(op)
+                && (needed_bytes == 0 || size + set_aside + needed_bytes <= quota.bytes)
+            {
                 break true;
             }
             if !quota.space.takes(op) {
@@ -379,11 +392,15 @@ impl FaultyStorage {
         });
     }
 
-    /// Reads a log as it was written. The checks read all records, while a broker finds damage only
-    /// where it reads.
+    /// Reads a log as it was written, without injected damage. The invariant checks need this
+    /// because they read all records, while a broker finds damage only where it reads.
     pub(super) fn read_as_written(&self, log: LogId, from: Offset) -> Vec<Chunk> {
         let mut chunks = self.stored.read(log, from, usize::MAX / 2);
-        for (_, damaged, original) in self.replaced.iter().filter(|(of, ..)| *of == log) {
+        for (_, damaged, original) in self
+            .replaced
+            .iter()
+            .filter(|(damaged_log, ..)| *damaged_log == log)
+        {
             chunks
                 .iter_mut()
                 .filter(|chunk| *chunk == damaged)
@@ -394,7 +411,11 @@ impl FaultyStorage {
 
     /// True if a value of this log was ever lost, or replaced by a damaged one.
     pub(super) fn was_damaged(&self, log: LogId) -> bool {
-        self.unreadable.contains(&log) || self.replaced.iter().any(|(of, ..)| *of == log)
+        self.unreadable.contains(&log)
+            || self
+                .replaced
+                .iter()
+                .any(|(damaged_log, ..)| *damaged_log == log)
     }
 
     /// Replaces the bytes of a stored chunk, like a torn or rotten write. False if there is no
@@ -440,7 +461,7 @@ impl SyncStorage for FaultyStorage {
 }
 
 /// The number of bytes that an operation writes.
-fn bytes_put(op: &IoOp) -> usize {
+fn bytes_written(op: &IoOp) -> usize {
     let sum = |chunks: &[Chunk], rows: &[SegmentRow]| {
         chunks.iter().map(|chunk| chunk.bytes.len()).sum::<usize>()
             + rows.iter().map(|row| row.bytes.len()).sum::<usize>()

@@ -1,6 +1,5 @@
-//! What a world reports to somebody who watches it: each frame, storage operation and turn, in
-//! order. The Lab draws its diagrams from these reports. The simulator's own runs do not ask for
-//! them.
+//! What a world reports to an observer: each frame, storage operation and input, in order. The Lab
+//! draws its diagrams from these reports. The simulator's own runs do not ask for them.
 
 use bytes::Bytes;
 
@@ -14,7 +13,7 @@ use tabmq_log::io::IoOp;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClientConn(pub u64);
 
-/// A connection on which one end asks and the other answers.
+/// A connection on which one end sends requests and the other responses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Wire {
     /// From a client to a broker.
@@ -49,7 +48,7 @@ pub enum Tapped {
     Dropped(Ticket),
     /// A broker's timer was due.
     Woke(BrokerId),
-    /// A broker got an input from the time of its pause.
+    /// A broker got an input that was held back while it was paused.
     Resumed(BrokerId),
     /// A broker emitted an event.
     Event(BrokerId, ClusterEvent),

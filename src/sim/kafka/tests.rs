@@ -1,5 +1,5 @@
-//! The work for a backlog grows with the number of its partitions, not with the square. Searches in
-//! maps stand for the work, of the broker and the client together.
+//! Tests that the work for a backlog grows linearly with the number of its partitions. The work is
+//! measured as the searches in maps, by the broker and the client together.
 
 use bytes::Bytes;
 
@@ -124,9 +124,9 @@ fn assert_linear(read: fn(&mut Backlog, usize) -> Vec<i32>) {
     let [few, many] = [250, 1000].map(|partitions| {
         let mut backlog = Backlog::new(partitions);
         let before = SEARCHES.get();
-        let mut got = read(&mut backlog, partitions as usize);
-        got.sort_unstable();
-        assert_eq!(got, (0..partitions).collect::<Vec<_>>());
+        let mut received_partitions = read(&mut backlog, partitions as usize);
+        received_partitions.sort_unstable();
+        assert_eq!(received_partitions, (0..partitions).collect::<Vec<_>>());
         SEARCHES.get() - before
     });
     assert!(
@@ -150,8 +150,8 @@ fn a_share_consumer_works_off_many_partitions_in_linear_time() {
         }));
         backlog.answer(&member, ShareCall::Subscribe(topics()));
         backlog.answer(&member, ShareCall::Start);
-        let mut got = Vec::new();
-        while got.len() < count {
+        let mut received_partitions = Vec::new();
+        while received_partitions.len() < count {
             let reply = backlog.answer(
                 &member,
                 ShareCall::Poll {
@@ -162,7 +162,7 @@ fn a_share_consumer_works_off_many_partitions_in_linear_time() {
             let ShareReply::Batches(batches) = reply else {
                 panic!("{reply:?}")
             };
-            got.push(batches[0].batch.partition);
+            received_partitions.push(batches[0].batch.partition);
             let delivery = batches[0].first_delivery;
             backlog.answer(
                 &member,
@@ -175,7 +175,7 @@ fn a_share_consumer_works_off_many_partitions_in_linear_time() {
         backlog.answer(&member, ShareCall::Close);
         let is_lost = |(_, event): &(_, _)| matches!(event, ConsumerEvent::NotAcknowledged { .. });
         assert!(!member.take_events().iter().any(is_lost));
-        got
+        received_partitions
     });
 }
 
@@ -198,8 +198,8 @@ fn a_consumer_works_off_many_partitions_in_linear_time() {
             },
         );
         backlog.answer(&member, ConsumerCall::Start);
-        let mut got = Vec::new();
-        while got.len() < count {
+        let mut received_partitions = Vec::new();
+        while received_partitions.len() < count {
             let reply = backlog.answer(
                 &member,
                 ConsumerCall::Poll {
@@ -212,7 +212,7 @@ fn a_consumer_works_off_many_partitions_in_linear_time() {
             };
             let topic = batches[0].topic.clone();
             let partition = batches[0].partition;
-            got.push(partition);
+            received_partitions.push(partition);
             backlog.answer(
                 &member,
                 ConsumerCall::Processed {
@@ -224,6 +224,6 @@ fn a_consumer_works_off_many_partitions_in_linear_time() {
         }
         backlog.answer(&member, ConsumerCall::Close);
         assert_eq!(member.look().machine().uncommitted(), []);
-        got
+        received_partitions
     });
 }

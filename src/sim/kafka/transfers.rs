@@ -1,6 +1,6 @@
-//! The transactional producers of a run. Each transaction sends a record to every partition of
-//! `pairs`, and a group's offset. A producer's process may end at any moment, and another one takes
-//! over its transactional id, possibly while the old process still works.
+//! The transactional producers of a run. Each transaction sends a record to every partition of the
+//! topic `pairs`, and commits an offset for a group. A producer's process may end at any moment.
+//! Another one then takes over its transactional id, possibly while the old process still runs.
 
 use std::collections::BTreeMap;
 
@@ -31,18 +31,18 @@ const PAUSE_MAX_MS: u64 = 400;
 struct Process {
     name: String,
     handle: Handle<Producer>,
-    step: Step,
+    state: TransactionState,
     next_at: Instant,
 }
 
 /// How far a producer is with its current transaction.
-enum Step {
+enum TransactionState {
     Idle,
     Beginning(CallId),
     /// The calls that have no result yet, and whether all others have succeeded.
     Sending {
-        open: Vec<CallId>,
-        whole: bool,
+        pending_calls: Vec<CallId>,
+        all_succeeded: bool,
         record: RecordName,
     },
     Ending {
@@ -56,14 +56,14 @@ enum Step {
 pub(super) struct Transfers {
     rng: Rng,
     options: ProducerOptions,
-    /// The last process has the transactional id. The others have not noticed yet that it replaced
-    /// them.
+    /// The last process owns the transactional id. The others have not noticed yet that it has
+    /// replaced them.
     processes: Vec<Process>,
-    started: u64,
-    sent: u64,
+    processes_started: u64,
+    transactions_sent: u64,
     outcomes: BTreeMap<RecordName, Ended>,
-    /// The first refusal that no producer may get.
-    refused: Option<String>,
+    /// The first error that a broker should never have returned to a producer.
+    unexpected_error: Option<String>,
     running: bool,
 }
 
@@ -85,23 +85,23 @@ impl Transfers {
             rng,
             options,
             processes,
-            started: 0,
-            sent: 0,
+            processes_started: 0,
+            transactions_sent: 0,
             outcomes,
-            refused: None,
+            unexpected_error: None,
             running: false,
         }
     }
 
     /// Starts a process that takes over the transactional id.
     fn start_process(&mut self, clients: &mut Clients, now: Instant) {
-        self.started += 1;
-        let name = format!("mover {}", self.started);
+        self.processes_started += 1;
+        let name = format!("mover {}", self.processes_started);
         let handle = clients.add_producer(Producer::new(self.options.clone(), self.rng.next_u64()));
         self.processes.push(Process {
             name,
             handle,
-            step: Step::Idle,
+            state: TransactionState::Idle,
             next_at: now,
         });
     }
@@ -111,7 +111,7 @@ impl Transfers {
         self.start_process(clients, now);
     }
 
-    /// Begins no more transactions, except one that must succeed.
+    /// Begins no more transactions. Those that have begun still run to their end.
     pub(super) fn stop(&mut self) {
         self.running = false;
     }
@@ -120,7 +120,7 @@ impl Transfers {
         let idle = self
             .processes
             .iter()
-            .filter(|process| matches!(process.step, Step::Idle));
+            .filter(|process| matches!(process.state, TransactionState::Idle));
         idle.map(|process| process.next_at)
             .min()
             .filter(|_| self.running)
@@ -131,18 +131,23 @@ impl Transfers {
         let now = world.now();
         let mut replaced = false;
         for process in &mut self.processes {
-            if matches!(process.step, Step::Idle) && process.next_at <= now && self.running {
-                process.step = Step::Beginning(process.handle.call(world, ProducerCall::Begin));
+            if matches!(process.state, TransactionState::Idle)
+                && process.next_at <= now
+                && self.running
+            {
+                process.state =
+                    TransactionState::Beginning(process.handle.call(world, ProducerCall::Begin));
                 replaced |= self.rng.below(8) == 0;
             }
         }
+
         if replaced {
             // Half of the replaced processes keep working.
             if self.rng.below(2) == 0
                 && let Some(process) = self.processes.pop()
             {
                 clients.kill(world, &process.handle);
-                self.outcomes.extend(process.step.abandoned());
+                self.outcomes.extend(process.state.outcome_if_abandoned());
             }
             let pause = Duration::from_millis(self.rng.below(PAUSE_MAX_MS));
             self.start_process(clients, now + pause);
@@ -156,44 +161,46 @@ impl Transfers {
         clients: &mut Clients,
         trace: &mut TraceLines,
     ) {
-        let mut gone = Vec::new();
-        for (at, process) in self.processes.iter_mut().enumerate() {
+        let mut fenced_indexes = Vec::new();
+        for (index, process) in self.processes.iter_mut().enumerate() {
             for (when, call, result) in process.handle.take_replies() {
                 trace.push((when, format!("{}: {result:?}", process.name)));
                 let error = result.as_ref().err();
-                // A partition refuses records of a producer that was replaced, or that took too
-                // long, because its epoch is old. Only the coordinator may say that there is no
-                // such transaction.
-                let invalid = FailureKind::Protocol(ErrorCode::InvalidTxnState);
-                let wrong =
-                    error.filter(|error| error.kind == invalid && error.partition.is_some());
-                if let Some(error) = wrong {
-                    self.refused.get_or_insert(format!(
+
+                // If a producer was replaced or took too long, a partition must refuse its records
+                // because its epoch is old. Only the coordinator may answer with `InvalidTxnState`.
+                let invalid_state = FailureKind::Protocol(ErrorCode::InvalidTxnState);
+                let unexpected =
+                    error.filter(|error| error.kind == invalid_state && error.partition.is_some());
+                if let Some(error) = unexpected {
+                    self.unexpected_error.get_or_insert(format!(
                         "{} was refused at {when:?}: {error:?}",
                         process.name
                     ));
                 }
-                let fenced = error.is_some_and(is_fatal);
-                if fenced {
-                    gone.push(at);
+
+                let is_fenced = error.is_some_and(is_fatal);
+                if is_fenced {
+                    fenced_indexes.push(index);
                     break;
                 }
-                process.answered(
+                process.on_reply(
                     world,
                     &mut self.rng,
-                    &mut self.sent,
+                    &mut self.transactions_sent,
                     &mut self.outcomes,
                     call,
                     result,
                 );
             }
         }
+
         let newest = self.processes.len().saturating_sub(1);
-        for at in gone.into_iter().rev() {
-            let process = self.processes.remove(at);
+        for index in fenced_indexes.into_iter().rev() {
+            let process = self.processes.remove(index);
             clients.kill(world, &process.handle);
-            self.outcomes.extend(process.step.abandoned());
-            if at == newest {
+            self.outcomes.extend(process.state.outcome_if_abandoned());
+            if index == newest {
                 // The coordinator aborted the newest process's transaction, because it took too
                 // long.
                 self.start_process(clients, world.now());
@@ -201,18 +208,18 @@ impl Transfers {
         }
     }
 
-    /// The work that is still missing; `None` when every transaction has ended.
+    /// Describes what the run still waits for, or returns `None` when every transaction has ended.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
         let busy = self
             .processes
             .iter()
-            .find(|process| !matches!(process.step, Step::Idle));
+            .find(|process| !matches!(process.state, TransactionState::Idle));
         let busy = busy.map(|process| format!("{} has not ended its transaction", process.name));
         busy.or_else(|| checker.transactions.is_open())
     }
 
     pub(super) fn at_the_end(&self, checker: &Checker) -> Checked {
-        if let Some(what) = self.refused.clone() {
+        if let Some(what) = self.unexpected_error.clone() {
             return Err(Violation {
                 invariant: "transactions_whole",
                 what,
@@ -238,18 +245,18 @@ fn is_fatal(error: &ClientError) -> bool {
     )
 }
 
-impl Step {
-    /// The result of a transaction whose process ends at this step.
-    fn abandoned(self) -> Option<(RecordName, Ended)> {
+impl TransactionState {
+    /// The outcome of a transaction whose process ends in this state.
+    fn outcome_if_abandoned(self) -> Option<(RecordName, Ended)> {
         match self {
-            Step::Idle | Step::Beginning(_) => None,
-            Step::Sending { record, .. }
-            | Step::Ending {
+            TransactionState::Idle | TransactionState::Beginning(_) => None,
+            TransactionState::Sending { record, .. }
+            | TransactionState::Ending {
                 commit: false,
                 record,
                 ..
             } => Some((record, Ended::Aborted)),
-            Step::Ending {
+            TransactionState::Ending {
                 commit: true,
                 record,
                 ..
@@ -259,37 +266,37 @@ impl Step {
 }
 
 impl Process {
-    fn answered(
+    fn on_reply(
         &mut self,
         world: &mut World,
         rng: &mut Rng,
-        sent: &mut u64,
+        transactions_sent: &mut u64,
         outcomes: &mut BTreeMap<RecordName, Ended>,
         call: CallId,
         result: Result<ProducerReply, ClientError>,
     ) {
-        self.step = match std::mem::replace(&mut self.step, Step::Idle) {
-            Step::Beginning(asked) if asked == call => match result {
-                Ok(_) => self.send(world, sent),
-                Err(_) => Step::Beginning(self.handle.call(world, ProducerCall::Begin)),
+        self.state = match std::mem::replace(&mut self.state, TransactionState::Idle) {
+            TransactionState::Beginning(awaited_call) if awaited_call == call => match result {
+                Ok(_) => self.send(world, transactions_sent),
+                Err(_) => TransactionState::Beginning(self.handle.call(world, ProducerCall::Begin)),
             },
-            Step::Sending {
-                mut open,
-                whole,
+            TransactionState::Sending {
+                mut pending_calls,
+                all_succeeded,
                 record,
             } => {
-                open.retain(|asked| *asked != call);
-                let whole = whole && result.is_ok();
-                match open.is_empty() {
-                    false => Step::Sending {
-                        open,
-                        whole,
+                pending_calls.retain(|awaited_call| *awaited_call != call);
+                let all_succeeded = all_succeeded && result.is_ok();
+                match pending_calls.is_empty() {
+                    false => TransactionState::Sending {
+                        pending_calls,
+                        all_succeeded,
                         record,
                     },
                     true => {
-                        let commit = whole && rng.below(4) > 0;
+                        let commit = all_succeeded && rng.below(4) > 0;
                         let call = self.handle.call(world, ProducerCall::End { commit });
-                        Step::Ending {
+                        TransactionState::Ending {
                             call,
                             commit,
                             record,
@@ -297,11 +304,11 @@ impl Process {
                     }
                 }
             }
-            Step::Ending {
-                call: asked,
+            TransactionState::Ending {
+                call: awaited_call,
                 commit,
                 record,
-            } if asked == call => match result {
+            } if awaited_call == call => match result {
                 Ok(_) => {
                     outcomes.insert(
                         record,
@@ -312,29 +319,30 @@ impl Process {
                         },
                     );
                     self.next_at = world.now() + Duration::from_millis(rng.below(PAUSE_MAX_MS));
-                    Step::Idle
+                    TransactionState::Idle
                 }
-                // Tries again with the same decision: the coordinator may already have taken it.
+                // Retry with the same decision, because the coordinator may already have recorded
+                // it.
                 Err(_) => {
                     let call = self.handle.call(world, ProducerCall::End { commit });
-                    Step::Ending {
+                    TransactionState::Ending {
                         call,
                         commit,
                         record,
                     }
                 }
             },
-            step => step,
+            state => state,
         };
     }
 
     /// Sends the same record to each partition, and an offset.
-    fn send(&mut self, world: &mut World, sent: &mut u64) -> Step {
-        *sent += 1;
+    fn send(&mut self, world: &mut World, transactions_sent: &mut u64) -> TransactionState {
+        *transactions_sent += 1;
         let record = RecordName {
             idempotent: false,
             producer: self.name.clone(),
-            number: *sent,
+            number: *transactions_sent,
         };
         let records = (0..PARTITIONS).map(|partition| ProducerRecord {
             value: Some(record.value(10)),
@@ -347,19 +355,21 @@ impl Process {
             compression: Compression::None,
             timeout: None,
         };
-        let offsets = vec![(TopicName::from(PAIRS), 0, *sent as i64)];
+
+        let offsets = vec![(TopicName::from(PAIRS), 0, *transactions_sent as i64)];
         let offsets = ProducerCall::SendOffsets {
             group: GROUP.to_owned(),
             member: None,
             offsets,
         };
-        let open = vec![
+
+        let pending_calls = vec![
             self.handle.call(world, send),
             self.handle.call(world, offsets),
         ];
-        Step::Sending {
-            open,
-            whole: true,
+        TransactionState::Sending {
+            pending_calls,
+            all_succeeded: true,
             record,
         }
     }

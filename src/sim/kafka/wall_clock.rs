@@ -18,17 +18,17 @@ impl WallClock {
         shifted(now, self.ahead_ms())
     }
 
-    /// The most by which the date has advanced between any two moments from `since` to `now`. No
-    /// longer delay can be over.
+    /// The most by which the date has advanced between any two moments from `since` to `now`. A
+    /// delay that is longer than this can't have expired.
     pub fn most_passed(&self, since: Instant, now: Instant) -> Duration {
         let mut most = 0_u64;
         let mut passed = 0_u64;
-        let mut last = since;
+        let mut last_jump_at = since;
         for (at, by_ms) in self.jumps_since(since).chain([(now, 0)]) {
-            let before = passed + at.since(last).as_millis() as u64;
-            passed = before.saturating_add_signed(by_ms);
-            last = at;
-            most = most.max(before).max(passed);
+            let passed_before_jump = passed + at.since(last_jump_at).as_millis() as u64;
+            passed = passed_before_jump.saturating_add_signed(by_ms);
+            last_jump_at = at;
+            most = most.max(passed_before_jump).max(passed);
         }
         Duration::from_millis(most)
     }

@@ -27,9 +27,11 @@ pub struct Wired<C> {
     /// The client's id for each connection, by the world's id, and the reverse.
     by_world: BTreeMap<ClientConn, ConnId>,
     by_client: BTreeMap<ConnId, ClientConn>,
-    /// Only for a client that needs dates.
+    /// Tells the client how the date differs from its clock. `None` for a client that needs no
+    /// dates.
     set_skew: Option<fn(&mut C, Skew)>,
-    /// Set in the first turn: see `wall_clock`.
+    /// How far the date was ahead of the world's time at the client's first input: see
+    /// `wall_clock`.
     origin_ms: Option<i64>,
 }
 
@@ -58,13 +60,13 @@ impl<C: Client> Wired<C> {
         &self.machine
     }
 
-    /// Gives the client one input, and passes its frames to the world. Returns when the client
-    /// needs a `Tick`.
+    /// Gives the client one input, and passes its frames to the world. Returns the time at which
+    /// the client needs its next `Tick`.
     pub fn give(
         &mut self,
         world: &mut World,
         input: ClientInput<C::Call>,
-        mut hear: impl FnMut(ClientNotification<C::Reply, C::Event>),
+        mut notify: impl FnMut(ClientNotification<C::Reply, C::Event>),
     ) -> Option<Instant> {
         let origin_ms = *self
             .origin_ms
@@ -75,12 +77,15 @@ impl<C: Client> Wired<C> {
                 world.wall_clock().skew(world.now(), origin_ms),
             );
         }
+
         self.machine.handle(shifted(world.now(), origin_ms), input);
         loop {
             match self.machine.poll_output() {
                 ClientOutput::Net(output) => self.carry_out(world, output),
-                ClientOutput::Reply(call, result) => hear(ClientNotification::Reply(call, result)),
-                ClientOutput::Event(event) => hear(ClientNotification::Event(event)),
+                ClientOutput::Reply(call, result) => {
+                    notify(ClientNotification::Reply(call, result))
+                }
+                ClientOutput::Event(event) => notify(ClientNotification::Event(event)),
                 ClientOutput::Wait(deadline) => return deadline.map(|at| shifted(at, -origin_ms)),
             }
         }
@@ -92,8 +97,8 @@ impl<C: Client> Wired<C> {
         Some(match what {
             ToClient::Opened(_) => ClientInput::Opened(conn),
             ToClient::Bytes(_, bytes) => ClientInput::Bytes(conn, bytes.clone()),
-            ToClient::Closed(name) => {
-                self.by_world.remove(name);
+            ToClient::Closed(world_conn) => {
+                self.by_world.remove(world_conn);
                 self.by_client.remove(&conn);
                 ClientInput::Closed(conn)
             }
@@ -102,8 +107,8 @@ impl<C: Client> Wired<C> {
 
     /// Closes all connections, as the end of the client's process does.
     pub fn hang_up(&mut self, world: &mut World) {
-        for name in std::mem::take(&mut self.by_world).into_keys() {
-            world.disconnect(name);
+        for world_conn in std::mem::take(&mut self.by_world).into_keys() {
+            world.disconnect(world_conn);
         }
         self.by_client.clear();
     }
@@ -113,19 +118,19 @@ impl<C: Client> Wired<C> {
             NetOutput::Connect { conn, host, .. } => {
                 // A connection to any other host is refused.
                 let broker = host.strip_prefix("broker-").and_then(|id| id.parse().ok());
-                let name = world.connect(BrokerId(broker.unwrap_or(i32::MAX)));
-                self.by_world.insert(name, conn);
-                self.by_client.insert(conn, name);
+                let world_conn = world.connect(BrokerId(broker.unwrap_or(i32::MAX)));
+                self.by_world.insert(world_conn, conn);
+                self.by_client.insert(conn, world_conn);
             }
             NetOutput::Disconnect(conn) => {
-                if let Some(name) = self.by_client.remove(&conn) {
-                    self.by_world.remove(&name);
-                    world.disconnect(name);
+                if let Some(world_conn) = self.by_client.remove(&conn) {
+                    self.by_world.remove(&world_conn);
+                    world.disconnect(world_conn);
                 }
             }
             NetOutput::Send { conn, bytes } => {
-                if let Some(name) = self.by_client.get(&conn) {
-                    world.send(*name, bytes);
+                if let Some(world_conn) = self.by_client.get(&conn) {
+                    world.send(*world_conn, bytes);
                 }
             }
         }

@@ -1,8 +1,8 @@
-//! The members of a share group (KIP-932) in some runs. They accept the records of `ledger`, or
-//! sometimes release them for another member. A member's process may end at any moment. In some of
-//! these runs, they also reject records, and in some of those the group has a topic for dead
-//! letters. Now and then a member stalls with a record for longer than its lock lasts. If the
-//! member renews its locks, it accepts the record later; otherwise it forgets the record.
+//! The members of a share group (KIP-932), which some runs have. They accept the records of the
+//! topic `ledger`, or sometimes release them for another member. In some runs they also reject
+//! records, with or without a dead-letter topic. A member's process may end at any moment. Now and
+//! then a member stalls with a record for longer than its lock lasts. If the member renews its
+//! locks, it accepts the record later; otherwise it forgets the record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,30 +23,32 @@ use super::world::World;
 /// The topic that they read. It has one partition.
 pub(super) const LEDGER: &str = "ledger";
 /// The topic for dead letters. It has one partition.
-const DEAD: &str = "dlq.ledger";
+const DEAD_LETTER_TOPIC: &str = "dlq.ledger";
 const GROUP: &str = "workers";
 const MEMBERS: usize = 2;
-/// The type of a config resource.
-const OF_GROUP: i8 = 32;
-/// From this delivery on a record is not released. A later one may be its last.
+/// The resource type of a group in `AlterConfigs`.
+const GROUP_RESOURCE_TYPE: i8 = 32;
+/// From this delivery count on, a record is not released at random, because a later delivery might
+/// reach the limit.
 const RELEASES_MAX: i16 = 3;
-/// With dead letters, every member releases one in this many records at each delivery.
+/// With a dead-letter topic, one record in this many is a poison message: it is released at every
+/// delivery.
 const POISON_EVERY: i64 = 29;
 /// How long a member stalls. A lock lasts 2 s.
 const STALL: Duration = Duration::from_millis(2500);
 
 /// What the members do with bad records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Rejects {
+enum RejectMode {
     Nothing,
     WithoutDeadLetters,
     WithDeadLetters,
 }
 
-impl Rejects {
+impl RejectMode {
     /// How often a record may be delivered. With dead letters, the last delivery may fail.
     fn deliveries_max(self) -> i64 {
-        if self == Rejects::WithDeadLetters {
+        if self == RejectMode::WithDeadLetters {
             3
         } else {
             10
@@ -59,60 +61,61 @@ struct Member {
     name: String,
     handle: Handle<ShareConsumer>,
     poll: Option<CallId>,
-    renews: bool,
-    /// The records with which it stalls: until when, the delivery, and the offset.
+    renews_locks: bool,
+    /// The records that the member is stalling with. Each has the time at which the stall ends, the
+    /// delivery's id, and the offset.
     stalled: Vec<(Instant, u64, Offset)>,
-    /// The accepted records whose confirmation it waits for.
+    /// The offsets of the accepted records that the broker has not confirmed yet, by their call.
     accepting: BTreeMap<CallId, Offset>,
 }
 
 /// All members, and what they have accepted.
 pub(super) struct Workers {
     rng: Rng,
-    rejects: Rejects,
+    rejects: RejectMode,
     /// Chooses the records to reject.
-    bad: Rng,
-    dead: DeadLetters,
-    holders: OneHolder,
-    finals: AcceptedIsFinal,
+    reject_rng: Rng,
+    dead_letters: DeadLetters,
+    one_holder: OneHolder,
+    accepted_is_final: AcceptedIsFinal,
     /// The number of the world's events that were checked.
     events_checked: usize,
     client: ClientOptions,
     members: Vec<Member>,
-    started: u64,
+    members_started: u64,
     accepted: BTreeSet<i64>,
     running: bool,
 }
 
 impl Workers {
     /// Starts no member yet.
-    pub(super) fn new(rng: Rng, mut bad: Rng, client: ClientOptions) -> Self {
+    pub(super) fn new(rng: Rng, mut reject_rng: Rng, client: ClientOptions) -> Self {
         let members = Vec::new();
         let accepted = BTreeSet::new();
-        let dead = DeadLetters::default();
-        let rejects = match bad.below(3) {
-            0 => Rejects::Nothing,
-            1 => Rejects::WithoutDeadLetters,
-            _ => Rejects::WithDeadLetters,
+        let dead_letters = DeadLetters::default();
+        let rejects = match reject_rng.below(3) {
+            0 => RejectMode::Nothing,
+            1 => RejectMode::WithoutDeadLetters,
+            _ => RejectMode::WithDeadLetters,
         };
         Self {
             rng,
             rejects,
-            bad,
-            dead,
-            holders: OneHolder::default(),
-            finals: AcceptedIsFinal::default(),
+            reject_rng,
+            dead_letters,
+            one_holder: OneHolder::default(),
+            accepted_is_final: AcceptedIsFinal::default(),
             events_checked: 0,
             client,
             members,
-            started: 0,
+            members_started: 0,
             accepted,
             running: false,
         }
     }
 
-    /// The group begins with the first record, and a record may be delivered often: each process
-    /// that ends costs one delivery.
+    /// The call that configures the group. It begins at the first record. The delivery limit is
+    /// high, unless dead letters are tested, because each process that ends uses up one delivery.
     pub(super) fn configs(&self) -> AdminCall {
         let deliveries_max = self.rejects.deliveries_max().to_string();
         let mut configs = vec![
@@ -120,15 +123,15 @@ impl Workers {
             ("share.delivery.count.limit", &deliveries_max),
             ("share.record.lock.duration.ms", "2000"),
         ];
-        if self.rejects == Rejects::WithDeadLetters {
-            configs.push(("errors.deadletterqueue.topic.name", DEAD));
+        if self.rejects == RejectMode::WithDeadLetters {
+            configs.push(("errors.deadletterqueue.topic.name", DEAD_LETTER_TOPIC));
         }
         let configs = configs
             .into_iter()
             .map(|(name, value)| (name.to_owned(), Some(value.to_owned())));
         let configs = configs.collect();
         AdminCall::AlterConfigs {
-            resources: vec![(OF_GROUP, GROUP.to_owned(), configs)],
+            resources: vec![(GROUP_RESOURCE_TYPE, GROUP.to_owned(), configs)],
             validate_only: false,
         }
     }
@@ -136,20 +139,20 @@ impl Workers {
     pub(super) fn start(&mut self, world: &mut World, clients: &mut Clients) {
         self.running = true;
         for _ in 0..MEMBERS {
-            let member = self.member(world, clients);
+            let member = self.start_member(world, clients);
             self.members.push(member);
         }
     }
 
-    /// Ends no more processes.
+    /// Stops killing members and making them stall.
     pub(super) fn stop(&mut self) {
         self.running = false;
     }
 
-    fn member(&mut self, world: &mut World, clients: &mut Clients) -> Member {
-        self.started += 1;
-        let name = format!("worker {}", self.started);
-        let renews = self.rng.below(2) == 0;
+    fn start_member(&mut self, world: &mut World, clients: &mut Clients) -> Member {
+        self.members_started += 1;
+        let name = format!("worker {}", self.members_started);
+        let renews_locks = self.rng.below(2) == 0;
         let options = ShareOptions {
             client: ClientOptions {
                 client_id: name.clone(),
@@ -161,16 +164,18 @@ impl Workers {
             strict_limit: self.rng.below(2) == 0,
             fetch_wait: Duration::from_millis(300),
             create_topics: false,
-            extends_locks: renews,
+            extends_locks: renews_locks,
         };
+
         let handle = clients.add(ShareConsumer::new(options));
         handle.call(world, ShareCall::Subscribe(vec![TopicName::from(LEDGER)]));
         handle.call(world, ShareCall::Start);
+
         let mut member = Member {
             name,
             handle,
             poll: None,
-            renews,
+            renews_locks,
             stalled: Vec::new(),
             accepting: BTreeMap::new(),
         };
@@ -187,8 +192,9 @@ impl Workers {
         checker: &Checker,
     ) -> Checked {
         self.check_brokers(world, checker)?;
-        for at in 0..self.members.len() {
-            let Some(member) = self.members.get_mut(at) else {
+
+        for index in 0..self.members.len() {
+            let Some(member) = self.members.get_mut(index) else {
                 continue;
             };
             for (_, event) in member.handle.take_events() {
@@ -201,90 +207,103 @@ impl Workers {
                     });
                 }
             }
+
             let poll = member.poll;
             let name = member.name.clone();
-            let mut polled = false;
+            let mut has_poll_returned = false;
             let now = world.now();
+
             while let Some((_, delivery, offset)) =
                 member.stalled.pop_if(|(until, ..)| *until <= now)
             {
                 self.accepted.insert(offset.0);
                 member.accept(world, delivery, offset);
             }
+
             let replies = member.handle.take_replies();
             for (_, call, result) in &replies {
                 if let Some(offset) = member.accepting.remove(call).filter(|_| result.is_ok()) {
-                    self.finals.confirmed(offset.0, &checker.share_state);
+                    self.accepted_is_final
+                        .confirmed(offset.0, &checker.share_state);
                 }
             }
+
             for (when, call, result) in replies {
                 if poll != Some(call) {
                     continue;
                 }
-                polled = true;
+                has_poll_returned = true;
                 let Ok(ShareReply::Batches(batches)) = result else {
                     continue;
                 };
                 for batch in &batches {
                     let offsets = batch.batch.offsets();
                     trace.push((when, format!("{name}: gets {offsets:?} of {LEDGER}")));
-                    self.finish(world, at, batch);
+                    self.settle_batch(world, index, batch);
                 }
             }
-            if polled && self.running && self.rng.below(30) == 0 {
-                let old = self.members.remove(at);
+
+            if has_poll_returned && self.running && self.rng.below(30) == 0 {
+                let old = self.members.remove(index);
                 trace.push((world.now(), format!("{}: its process ends", old.name)));
                 clients.kill(world, &old.handle);
-                let new = self.member(world, clients);
-                self.members.insert(at, new);
-            } else if polled && let Some(member) = self.members.get_mut(at) {
+                let new = self.start_member(world, clients);
+                self.members.insert(index, new);
+            } else if has_poll_returned && let Some(member) = self.members.get_mut(index) {
                 member.poll(world);
             }
         }
-        self.finals.written(&checker.share_state)
+        self.accepted_is_final.written(&checker.share_state)
     }
 
-    /// Checks the new dead letters, and the leaders' new events about the records that members
-    /// have.
+    /// Checks the new dead letters, and the leaders' new events about which member holds which
+    /// record.
     fn check_brokers(&mut self, world: &World, checker: &Checker) -> Checked {
-        if let Some(letters) = checker.history.named(&TopicPartition::new(DEAD, 0)) {
-            self.dead.look(letters, self.rejects.deliveries_max())?;
+        if let Some(letters) = checker
+            .history
+            .named(&TopicPartition::new(DEAD_LETTER_TOPIC, 0))
+        {
+            self.dead_letters
+                .look(letters, self.rejects.deliveries_max())?;
         }
         for (.., event) in world.events().iter().skip(self.events_checked) {
             if let ClusterEvent::SharedRecords {
                 leader_epoch, held, ..
             } = event
             {
-                self.holders
+                self.one_holder
                     .look(*leader_epoch, held, self.rejects.deliveries_max())?;
-                self.finals.held(*leader_epoch, held)?;
+                self.accepted_is_final.held(*leader_epoch, held)?;
             }
         }
         self.events_checked = world.events().len();
         Ok(())
     }
 
-    /// The work that is still missing; `None` when the group has accepted every record.
+    /// Describes what the run still waits for, or returns `None` when the group has finished every
+    /// record.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
-        let named = |tp: &tabmq_base::types::TopicPartition| tp.topic.as_str() == LEDGER;
+        let is_ledger = |tp: &tabmq_base::types::TopicPartition| tp.topic.as_str() == LEDGER;
         let log = checker
             .history
             .partitions()
-            .find(|log| log.tp.as_ref().is_some_and(named))?;
+            .find(|log| log.tp.as_ref().is_some_and(is_ledger))?;
         let is_done = |offset: &i64| match self.rejects {
-            Rejects::WithDeadLetters => self.dead.has(*offset),
-            _ => self.dead.is_rejected(*offset),
+            RejectMode::WithDeadLetters => self.dead_letters.has(*offset),
+            _ => self.dead_letters.is_rejected(*offset),
         };
+
         let start = checker.share_state.start;
         if start < log.end().0 {
             return Some(format!(
                 "the share group has not finished record {start} of {LEDGER}"
             ));
         }
+
         let mut offsets = 0..log.end().0;
         let missing = offsets.find(|offset| !self.accepted.contains(offset) && !is_done(offset))?;
         let end = log.end();
-        let rejected = if self.dead.is_rejected(missing) {
+        let rejected = if self.dead_letters.is_rejected(missing) {
             ", and its dead letter is missing"
         } else {
             ""
@@ -294,15 +313,17 @@ impl Workers {
         ))
     }
 
-    fn finish(&mut self, world: &mut World, member: usize, batch: &ShareBatch) {
+    /// Has a member accept, release or reject each record of a batch, or stall with it.
+    fn settle_batch(&mut self, world: &mut World, member: usize, batch: &ShareBatch) {
         for (delivery, record) in (batch.first_delivery..).zip(&batch.batch.records) {
             let stalls = self.running && batch.delivery_count == 1 && self.rng.below(50) == 0;
-            let outcome = (!stalls).then(|| self.outcome(batch.delivery_count, record.offset));
+            let outcome =
+                (!stalls).then(|| self.choose_outcome(batch.delivery_count, record.offset));
             let Some(member) = self.members.get_mut(member) else {
                 return;
             };
             match outcome {
-                None if member.renews => member
+                None if member.renews_locks => member
                     .stalled
                     .insert(0, (world.now() + STALL, delivery, record.offset)),
                 None => {}
@@ -318,12 +339,12 @@ impl Workers {
         }
     }
 
-    fn outcome(&mut self, deliveries: i16, offset: Offset) -> Outcome {
-        if self.rejects == Rejects::WithDeadLetters && offset.0 % POISON_EVERY == 0 {
+    fn choose_outcome(&mut self, deliveries: i16, offset: Offset) -> Outcome {
+        if self.rejects == RejectMode::WithDeadLetters && offset.0 % POISON_EVERY == 0 {
             return Outcome::Release;
         }
-        if self.rejects != Rejects::Nothing && self.bad.below(12) == 0 {
-            self.dead.rejects(offset);
+        if self.rejects != RejectMode::Nothing && self.reject_rng.below(12) == 0 {
+            self.dead_letters.rejects(offset);
             return Outcome::Reject;
         }
         if deliveries < RELEASES_MAX && self.rng.below(8) == 0 {

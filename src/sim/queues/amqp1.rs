@@ -1,8 +1,8 @@
 //! A small AMQP 1.0 client without I/O. It logs in as guest, and has one session with one link at a
 //! time.
 //!
-//! It splits and joins transfers, and keeps the session's window. The link's credit is the
-//! caller's. Bytes of the server that break the protocol are a bug of the server, so they panic.
+//! It splits and joins transfers, and tracks the session's window. The caller manages the link's
+//! credit. It panics if the server breaks the protocol, because that is a bug in the server.
 
 use std::collections::VecDeque;
 
@@ -10,9 +10,10 @@ use bytes::{Buf, Bytes, BytesMut};
 use tabmq_amqp1::frame::{self, Frame};
 use tabmq_amqp1::types::{Fields, Value, code};
 
-/// Where its own counters begin, so that they wrap soon.
+/// The first value of the client's counters. It is close to the maximum, so that they soon wrap
+/// around.
 pub const FIRST_COUNT: u32 = u32::MAX - 5;
-/// More than a transfer frame has before its payload.
+/// An upper bound for the bytes of a transfer frame before its payload.
 const TRANSFER_BYTES: usize = 64;
 const HANDLE: Value = Value::Uint(0);
 
@@ -29,13 +30,14 @@ pub enum Incoming {
 /// The client's end of one AMQP 1.0 connection.
 #[derive(Debug, Clone)]
 pub struct Amqp1Client {
-    /// The frames that the server may send after each flow. It must not shrink.
+    /// The number of transfer frames that the server may send after each flow. It must not shrink.
     pub window: u32,
     frame_bytes_max: u32,
     next_incoming: u32,
     window_end: u32,
     next_outgoing: u32,
     next_delivery: u32,
+    /// The delivery id and the bytes so far of a message that comes in several transfers.
     partial: Option<(u32, Vec<u8>)>,
     input: BytesMut,
     received: VecDeque<Incoming>,
@@ -43,8 +45,8 @@ pub struct Amqp1Client {
 }
 
 impl Amqp1Client {
-    /// A client whose bytes up to the session's begin are ready. The frame size applies in both
-    /// directions.
+    /// Creates a client with its SASL exchange, open and begin ready to send. The frame size
+    /// applies in both directions.
     pub fn new(frame_bytes_max: u32, window: u32) -> Self {
         let mut client = Self {
             window,
@@ -60,7 +62,8 @@ impl Amqp1Client {
         };
         client.send(code::SASL_INIT, vec![Value::symbol("ANONYMOUS")]);
         client.unsent.extend(frame::HEADER);
-        // ActiveMQ allows only one connection with each other container id.
+        // The container id is empty, because ActiveMQ allows only one connection for each id that
+        // is not.
         client.send(
             code::OPEN,
             vec![Value::string(""), Value::Null, Value::Uint(frame_bytes_max)],
@@ -92,6 +95,7 @@ impl Amqp1Client {
                 Value::Described(Box::new((Value::symbol(name), value.clone()))),
             )
         });
+
         let mut source = Fields::new(code::SOURCE);
         source.set(0, Value::string(address));
         source.set(7, Value::Map(filters.collect()));
@@ -115,7 +119,7 @@ impl Amqp1Client {
         self.send(code::DETACH, vec![HANDLE, Value::Bool(true)]);
     }
 
-    /// Opens the window again, and with a receiver's delivery count and credit, sets these.
+    /// Opens the session's window again. `link` sets a receiver's delivery count and credit.
     pub fn flow(&mut self, link: Option<(u32, u32)>, drain: bool, echo: bool) {
         self.window_end = self.next_incoming + self.window;
         let mut fields = [
@@ -140,10 +144,12 @@ impl Amqp1Client {
         self.next_incoming == self.window_end
     }
 
-    /// Sends a message, and returns its delivery id. `is_aborted`: a last frame takes it back.
+    /// Sends a message, and returns its delivery id. With `is_aborted`, an additional frame aborts
+    /// the delivery.
     pub fn transfer(&mut self, payload: &[u8], is_settled: bool, is_aborted: bool) -> u32 {
         let id = self.next_delivery;
         self.next_delivery = id.wrapping_add(1);
+
         let parts = payload.chunks(self.frame_bytes_max as usize - TRANSFER_BYTES);
         let mut parts = parts.chain(is_aborted.then_some(&[][..])).peekable();
         while let Some(part) = parts.next() {
@@ -203,7 +209,7 @@ impl Amqp1Client {
             if let Some(frame) =
                 frame::read(&self.input.split_to(length).freeze()).expect("a frame is valid")
             {
-                self.frame(frame);
+                self.on_frame(frame);
             }
         }
     }
@@ -217,7 +223,7 @@ impl Amqp1Client {
         frame::write(&mut self.unsent, 0, code, fields, &[]);
     }
 
-    fn frame(
+    fn on_frame(
         &mut self,
         Frame {
             performative: fields,
@@ -233,6 +239,7 @@ impl Amqp1Client {
             !self.is_window_closed(),
             "a transfer is beyond the session's window"
         );
+
         self.next_incoming += 1;
         let first = || {
             (

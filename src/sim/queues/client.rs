@@ -1,8 +1,8 @@
 //! A small AMQP 0-9-1 client without I/O: methods and messages in, bytes out, and the reverse.
 //!
-//! It does the handshake, answers the server's closes and heartbeats, and holds what is sent before
-//! the connection is open. Bytes of the server that break the protocol are a bug of the server, so
-//! they panic.
+//! It does the handshake, answers the server's closes and heartbeats, and buffers what is sent
+//! before the connection is open. It panics if the server breaks the protocol, because that is a
+//! bug in the server.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -14,15 +14,16 @@ use tabmq_queues::{Message, Properties, Table, Value, codec};
 /// How a client connects.
 #[derive(Debug, Clone)]
 pub struct Login {
-    /// `guest`.
+    /// The user's name; `guest` by default.
     pub user: String,
-    /// `guest`.
+    /// The password; `guest` by default.
     pub password: String,
-    /// `/`.
+    /// The virtual host; `/` by default.
     pub vhost: String,
     /// The client property `connection_name`.
     pub label: String,
-    /// In seconds; 0 for none. The client answers each heartbeat with one; `heartbeat` sends more.
+    /// The heartbeat interval in seconds, or 0 for none. The client answers each heartbeat with
+    /// one, and `AmqpClient::heartbeat` sends more.
     pub heartbeat: u16,
     /// The largest frame, in bytes.
     pub frame_max: u32,
@@ -47,7 +48,7 @@ impl Default for Login {
 /// A method of the server. Of the handshake, only `ConnectionOpenOk` is passed on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Received {
-    /// 0 is the connection itself.
+    /// The channel, or 0 for the connection itself.
     pub channel: u16,
     /// The method.
     pub method: Method,
@@ -57,7 +58,7 @@ pub struct Received {
 
 /// A message whose frames are arriving.
 #[derive(Debug, Clone)]
-struct Partial {
+struct PartialMessage {
     method: Method,
     /// The size of the body, and the properties.
     header: Option<(usize, Properties)>,
@@ -69,15 +70,15 @@ struct Partial {
 pub struct AmqpClient {
     login: Login,
     splitter: Splitter,
-    partials: BTreeMap<u16, Partial>,
+    partials: BTreeMap<u16, PartialMessage>,
     received: VecDeque<Received>,
     unsent: Vec<u8>,
-    /// What waits for the end of the handshake; `None` after it.
-    early: Option<Vec<u8>>,
+    /// The bytes that wait for the end of the handshake; `None` after it.
+    sent_before_open: Option<Vec<u8>>,
 }
 
 impl AmqpClient {
-    /// A client whose first bytes are ready.
+    /// Creates a client with the protocol header ready to send.
     pub fn new(login: Login) -> Self {
         Self {
             login,
@@ -85,19 +86,19 @@ impl AmqpClient {
             partials: BTreeMap::new(),
             received: VecDeque::new(),
             unsent: frame::PROTOCOL_HEADER.to_vec(),
-            early: Some(Vec::new()),
+            sent_before_open: Some(Vec::new()),
         }
     }
 
     /// True after the handshake.
     pub fn is_open(&self) -> bool {
-        self.early.is_none()
+        self.sent_before_open.is_none()
     }
 
     /// Sends a method. The caller opens channels.
     pub fn send(&mut self, channel: u16, method: &Method) {
         frame::write_method(
-            self.early.as_mut().unwrap_or(&mut self.unsent),
+            self.sent_before_open.as_mut().unwrap_or(&mut self.unsent),
             channel,
             method,
         );
@@ -116,9 +117,9 @@ impl AmqpClient {
                 immediate: false,
             },
         );
-        let to = self.early.as_mut().unwrap_or(&mut self.unsent);
+        let out = self.sent_before_open.as_mut().unwrap_or(&mut self.unsent);
         frame::write_content(
-            to,
+            out,
             channel,
             &message.properties,
             &message.body,
@@ -145,7 +146,7 @@ impl AmqpClient {
             .next_frame(payload_max)
             .expect("the server sends a valid frame")
         {
-            self.frame(frame);
+            self.on_frame(frame);
         }
     }
 
@@ -154,7 +155,7 @@ impl AmqpClient {
         self.received.pop_front()
     }
 
-    fn frame(
+    fn on_frame(
         &mut self,
         Frame {
             kind,
@@ -165,14 +166,14 @@ impl AmqpClient {
         match (kind, self.partials.get_mut(&channel)) {
             (Kind::Heartbeat, _) => frame::write_heartbeat(&mut self.unsent),
             (Kind::Method, None) => {
-                self.method(
+                self.on_method(
                     channel,
                     Method::decode(payload).expect("the server sends a valid method"),
                 );
             }
             (
                 Kind::Header,
-                Some(Partial {
+                Some(PartialMessage {
                     header: header @ None,
                     ..
                 }),
@@ -182,11 +183,11 @@ impl AmqpClient {
                 let properties =
                     codec::read_properties(&mut read.properties).expect("valid properties");
                 *header = Some((read.body_size as usize, properties));
-                self.complete(channel);
+                self.deliver_if_complete(channel);
             }
             (
                 Kind::Body,
-                Some(Partial {
+                Some(PartialMessage {
                     header: Some((size, _)),
                     body,
                     ..
@@ -194,31 +195,31 @@ impl AmqpClient {
             ) => {
                 body.extend_from_slice(&payload);
                 assert!(body.len() <= *size, "a body is longer than its header says");
-                self.complete(channel);
+                self.deliver_if_complete(channel);
             }
             _ => panic!("the server has sent a frame out of place: {kind:?} on channel {channel}"),
         }
     }
 
-    fn complete(&mut self, channel: u16) {
-        let is_whole = |partial: &Partial| {
+    fn deliver_if_complete(&mut self, channel: u16) {
+        let is_complete = |partial: &PartialMessage| {
             partial
                 .header
                 .as_ref()
                 .is_some_and(|(size, _)| *size == partial.body.len())
         };
-        let whole = self
+        let completed = self
             .partials
-            .extract_if(channel..=channel, |_, partial| is_whole(partial))
+            .extract_if(channel..=channel, |_, partial| is_complete(partial))
             .next();
         if let Some((
             _,
-            Partial {
+            PartialMessage {
                 method,
                 header: Some((_, properties)),
                 body,
             },
-        )) = whole
+        )) = completed
             && let Method::BasicDeliver {
                 exchange,
                 routing_key,
@@ -251,11 +252,11 @@ impl AmqpClient {
         }
     }
 
-    fn method(&mut self, channel: u16, method: Method) {
-        let to = &mut self.unsent;
+    fn on_method(&mut self, channel: u16, method: Method) {
+        let out = &mut self.unsent;
         match method {
             Method::ConnectionStart { .. } => {
-                return frame::write_method(to, 0, &start_ok(&self.login));
+                return frame::write_method(out, 0, &start_ok(&self.login));
             }
             Method::ConnectionTune { channel_max, .. } => {
                 let Login {
@@ -264,7 +265,7 @@ impl AmqpClient {
                     ..
                 } = self.login;
                 frame::write_method(
-                    to,
+                    out,
                     0,
                     &Method::ConnectionTuneOk {
                         channel_max,
@@ -273,19 +274,21 @@ impl AmqpClient {
                     },
                 );
                 let virtual_host = self.login.vhost.clone().into();
-                return frame::write_method(to, 0, &Method::ConnectionOpen { virtual_host });
+                return frame::write_method(out, 0, &Method::ConnectionOpen { virtual_host });
             }
-            Method::ConnectionOpenOk => to.extend(self.early.take().unwrap_or_default()),
+            Method::ConnectionOpenOk => {
+                out.extend(self.sent_before_open.take().unwrap_or_default())
+            }
             Method::ConnectionClose { .. } => {
-                frame::write_method(to, 0, &Method::ConnectionCloseOk)
+                frame::write_method(out, 0, &Method::ConnectionCloseOk)
             }
             Method::ChannelClose { .. } => {
-                frame::write_method(to, channel, &Method::ChannelCloseOk)
+                frame::write_method(out, channel, &Method::ChannelCloseOk)
             }
             _ if method.has_content() => {
                 self.partials.insert(
                     channel,
-                    Partial {
+                    PartialMessage {
                         method,
                         header: None,
                         body: Vec::new(),

@@ -1,4 +1,4 @@
-//! Kafka's own clients beside the queue server, and a look at the brokers.
+//! Kafka clients that run beside the queue server, and functions that inspect the brokers' logs.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -13,7 +13,7 @@ use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::{Record, decode_records};
 use tabmq_sim::{ClientNotification, ToClient, Wired, World, wire_with_date};
 
-/// A client, with its results.
+/// A client, with the results of its calls.
 #[derive(Clone)]
 pub(crate) struct KafkaClient<C: Client> {
     wired: Wired<C>,
@@ -38,7 +38,7 @@ impl<C: Client> KafkaClient<C> {
         });
     }
 
-    /// Takes what has arrived. Returns false if it is for another client.
+    /// Passes what has arrived to the client. Returns false if it is for another client.
     pub(crate) fn take(&mut self, world: &mut World, what: &ToClient) -> bool {
         self.wired
             .input_for(what)
@@ -112,7 +112,7 @@ pub(crate) fn leader(world: &World, tp: &TopicPartition) -> Option<BrokerId> {
         .map(|(id, _)| id)
 }
 
-/// Gives a topic short segments, which are compacted at each chance.
+/// The call that gives a topic short segments, and has them compacted as soon as possible.
 pub(crate) fn compact_eagerly(topic: &str) -> AdminCall {
     const TOPIC: i8 = 2;
     let changes = [
@@ -129,8 +129,8 @@ pub(crate) fn compact_eagerly(topic: &str) -> AdminCall {
     }
 }
 
-/// The offsets of a partition's committed records on its leader, and the records that are left of
-/// them.
+/// The range of a partition's committed offsets on its leader, and the records that are still in
+/// that range.
 pub(crate) fn committed(
     world: &World,
     tp: &TopicPartition,
@@ -140,11 +140,12 @@ pub(crate) fn committed(
     let log = replicas.log(tp)?;
     let offsets = log.log_start_offset()..replicas.status(tp)?.high_watermark;
     let bytes = tabmq_sim::invariants::read(log, world.storage(id)?, offsets.start, offsets.end);
-    let data = batches(&bytes)
+
+    let data_batches = batches(&bytes)
         .map_while(Result::ok)
         .filter(|(header, _)| !header.is_control());
-    let records =
-        data.flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("a valid batch"));
+    let records = data_batches
+        .flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("a valid batch"));
     let records = records
         .filter(|record| offsets.contains(&record.offset))
         .collect();

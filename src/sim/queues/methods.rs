@@ -1,4 +1,5 @@
-//! The usual methods and messages, with the usual values in their other fields.
+//! Builds common AMQP 0-9-1 methods and messages, with default values in the fields that callers
+//! don't set.
 
 use bytes::Bytes;
 use tabmq_amqp::method::Method;

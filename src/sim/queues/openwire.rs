@@ -1,4 +1,5 @@
-//! Frames of an OpenWire client, for tests that need other ones than Java's client sends.
+//! Builds the frames of an OpenWire client, for tests that need frames that Java's client does not
+//! send.
 
 use tabmq_openwire::codec::Writer;
 use tabmq_openwire::types;
@@ -60,17 +61,17 @@ pub struct Message<'a> {
     pub kind: u8,
     /// A queue, or any destination with its scheme.
     pub to: &'a str,
-    /// Its number at its producer.
+    /// The producer's sequence number for it.
     pub sequence: i64,
     /// True if it is part of the transaction.
     pub is_transacted: bool,
-    /// As on the wire.
+    /// The encoded content.
     pub content: &'a [u8],
-    /// As on the wire.
+    /// The encoded properties.
     pub properties: &'a [u8],
-    /// The field `structure`, with its "present".
+    /// The encoded field `structure`, including the byte that says whether it is present.
     pub structure: &'a [u8],
-    /// What the message says of its content.
+    /// The message's flag `compressed`. The content is sent as it is, whatever the flag says.
     pub is_compressed: bool,
 }
 

@@ -13,7 +13,7 @@ pub struct StompClient {
 }
 
 impl StompClient {
-    /// A client that has sent CONNECT, with these headers too.
+    /// Creates a client with a CONNECT frame ready to send, which has these additional headers.
     pub fn connecting(headers: &[(&str, &str)]) -> Self {
         let mut client = Self::default();
         client.send(
@@ -45,9 +45,9 @@ impl StompClient {
 
     /// The next whole frame of the server.
     pub fn pop(&mut self) -> Option<Frame> {
-        const SOUND: &str = "the server's frames are sound";
+        const VALID: &str = "the server's frames are sound";
         self.input.advance(self.splitter.padding(&self.input));
-        let (head, whole) = self.splitter.measure(&self.input).expect(SOUND)?;
-        Some(Frame::read(self.input.split_to(whole).freeze(), head, Version::V1_2).expect(SOUND))
+        let (head, whole) = self.splitter.measure(&self.input).expect(VALID)?;
+        Some(Frame::read(self.input.split_to(whole).freeze(), head, Version::V1_2).expect(VALID))
     }
 }

@@ -66,11 +66,11 @@ impl SenderSpec {
             "property",
             "must have no dot or hyphen: a selector can't name it",
         )?;
-        let is_own = RESERVED_PREFIXES
+        let has_reserved_prefix = RESERVED_PREFIXES
             .iter()
             .any(|prefix| name.starts_with(prefix));
         require(
-            !is_own && !RESERVED.contains(&name),
+            !has_reserved_prefix && !RESERVED.contains(&name),
             "property",
             format!("{name} has a meaning of its own"),
         )
@@ -84,6 +84,7 @@ impl SenderSpec {
         ))
     }
 
+    /// The publisher that carries out this sender's command.
     pub fn publisher(self: &Rc<Self>) -> PublisherSpec {
         PublisherSpec {
             client: self.client.clone(),
@@ -127,6 +128,7 @@ impl ReceiverSpec {
         )
     }
 
+    /// The worker that carries out this receiver's command.
     pub fn worker(self: &Rc<Self>) -> WorkerSpec {
         let Destination { is_topic, name } = &self.destination;
         WorkerSpec {

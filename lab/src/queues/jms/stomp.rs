@@ -18,7 +18,7 @@ pub struct StompClient {
 }
 
 impl StompClient {
-    /// Begins with CONNECT.
+    /// Creates a client with a CONNECT frame ready to send.
     pub fn new(client_id: &str) -> Self {
         let mut client = Self::default();
         Writer::new(&mut client.output, Version::V1_0, "CONNECT")
@@ -29,7 +29,8 @@ impl StompClient {
         client
     }
 
-    /// With a `receipt`, the server answers when it has taken charge of the message.
+    /// Sends a message. With a `receipt`, the server answers when it has taken responsibility for
+    /// it.
     pub fn send(&mut self, spec: &SenderSpec, message: &Outgoing, receipt: Option<u64>) {
         let key = Some(&*message.key).filter(|key| !key.is_empty());
         let mut frame = self.frame("SEND");
@@ -79,7 +80,7 @@ impl StompClient {
             .end(b"");
     }
 
-    /// `id` is the header `ack` of a MESSAGE.
+    /// Sends an ACK or a NACK. `id` is the header `ack` of the MESSAGE.
     pub fn settle(&mut self, id: &[u8], is_done: bool) {
         self.frame(if is_done { "ACK" } else { "NACK" })
             .header("id", id)

@@ -1,6 +1,6 @@
-//! A subscription to a topic is a queue, which the server names anew for each connection unless it
-//! is durable. The Lab calls it `subscription://CLIENT` throughout, so that its figures and its
-//! place in the picture stay.
+//! The server keeps a subscription to a topic as a queue. Unless it is durable, that queue gets a
+//! new name for each connection. The Lab always calls it `subscription://CLIENT`, so that it keeps
+//! its figures and its position in the picture.
 
 use std::collections::BTreeMap;
 
@@ -39,11 +39,11 @@ impl Subscriptions {
         for name in names {
             self.0.extend(
                 server
-                    .and_then(|server| look_up(server, name))
-                    .map(|own| (name.clone(), own)),
+                    .and_then(|server| lab_name_of(server, name))
+                    .map(|lab_name| (name.clone(), lab_name)),
             );
-            if let Some(own) = self.0.get(name) {
-                *name = (&**own).into();
+            if let Some(lab_name) = self.0.get(name) {
+                *name = (&**lab_name).into();
             }
         }
     }
@@ -53,8 +53,8 @@ impl Subscriptions {
 pub fn rename_in_scene(server: &Queues, part: &mut Value) {
     match part {
         Value::String(name) => {
-            if let Some(own) = look_up(server, name) {
-                *name = own.to_string();
+            if let Some(lab_name) = lab_name_of(server, name) {
+                *name = lab_name.to_string();
             }
         }
         Value::Array(items) => items
@@ -67,7 +67,7 @@ pub fn rename_in_scene(server: &Queues, part: &mut Value) {
     }
 }
 
-fn look_up(server: &Queues, name: &str) -> Option<Name> {
+fn lab_name_of(server: &Queues, name: &str) -> Option<Name> {
     name.strip_prefix(Address::SUBSCRIPTION)?;
     server
         .queue(VHOST, name)?

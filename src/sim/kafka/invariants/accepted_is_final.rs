@@ -22,8 +22,8 @@ pub struct AcceptedIsFinal {
 }
 
 impl AcceptedIsFinal {
-    /// A member has got the confirmation for the record at `offset`. `state` is the group's
-    /// committed state.
+    /// Notes that a member has received the confirmation for the record at `offset`. `state` is the
+    /// group's committed state.
     pub fn confirmed(&mut self, offset: i64, state: &ShareState) {
         self.confirmed.entry(offset).or_insert(state.leader_epoch);
     }
@@ -44,12 +44,13 @@ impl AcceptedIsFinal {
         Ok(())
     }
 
-    /// Checks the records that members have according to the leader of `epoch`.
+    /// Checks that no confirmed record is among those that the leader of `epoch` has delivered to
+    /// members.
     pub fn held(&self, epoch: LeaderEpoch, held: &[HeldRecords]) -> Checked {
         let mut confirmed = held
             .iter()
             .flat_map(|held| self.confirmed.range(held.first.0..=held.last.0));
-        match confirmed.find(|(_, since)| **since <= epoch.0) {
+        match confirmed.find(|(_, confirmed_in_epoch)| **confirmed_in_epoch <= epoch.0) {
             Some((offset, _)) => violation(format!(
                 "record {offset} was accepted, and is delivered again"
             )),

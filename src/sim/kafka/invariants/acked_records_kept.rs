@@ -19,8 +19,9 @@ pub struct AckedRecordsKept {
 }
 
 impl AckedRecordsKept {
-    /// Checks a producer's result with acks=all: its records are in a partition, the first at
-    /// `base`. A duplicate has no offset if the broker has forgotten the original.
+    /// Checks that the records of a send with acks=all are committed in `tp`, the first at `base`.
+    /// `base` is `None` if the send was a duplicate and the broker has forgotten the original's
+    /// offset.
     pub fn acked(
         &mut self,
         names: &[RecordName],
@@ -28,14 +29,14 @@ impl AckedRecordsKept {
         base: Option<Offset>,
         checker: &Checker,
     ) -> Checked {
-        for (at, name) in names.iter().enumerate() {
+        for (index, name) in names.iter().enumerate() {
             self.acked.insert(name.clone());
             let places = checker.no_duplicates.places(name);
-            let kept = match base {
-                Some(base) if at == 0 => places.contains(&(tp.clone(), base)),
-                _ => places.iter().any(|(place, _)| place == tp),
+            let is_committed = match base {
+                Some(base) if index == 0 => places.contains(&(tp.clone(), base)),
+                _ => places.iter().any(|(partition, _)| partition == tp),
             };
-            if !kept {
+            if !is_committed {
                 let what =
                     format!("{name} was acked in {tp} at {base:?}, but is committed at {places:?}");
                 return violation(what);
@@ -44,7 +45,7 @@ impl AckedRecordsKept {
         Ok(())
     }
 
-    /// Notes a producer's result: these records were never sent.
+    /// Notes records that their producer has reported as never sent.
     pub fn failed(&mut self, names: &[RecordName]) {
         self.failed.extend(names.iter().cloned());
     }
@@ -61,11 +62,11 @@ impl AckedRecordsKept {
 
     /// At the end of a run: checks that no failed record is in a log.
     pub fn at_the_end(&self, checker: &Checker) -> Checked {
-        let there = self
+        let committed_anyway = self
             .failed
             .iter()
             .find(|name| !checker.no_duplicates.places(name).is_empty());
-        match there {
+        match committed_anyway {
             None => Ok(()),
             Some(name) => violation(format!(
                 "{name} is committed, but its producer reported that it was never sent"

@@ -37,20 +37,22 @@ impl ConsumersSeeCommitted {
             }
             _ => {}
         }
-        for (next, record) in (first..).zip(&batch.records) {
-            let known = log.and_then(|log| log.record(record.offset));
-            if known != Some(record) {
+
+        for (expected_offset, record) in (first..).zip(&batch.records) {
+            let committed_record = log.and_then(|log| log.record(record.offset));
+            if committed_record != Some(record) {
                 return violation(format!(
-                    "a consumer of {tp} received {record:?}, but {known:?} is committed"
+                    "a consumer of {tp} received {record:?}, but {committed_record:?} is committed"
                 ));
             }
-            if record.offset.0 != next {
+            if record.offset.0 != expected_offset {
                 return violation(format!(
-                    "a consumer of {tp} received offset {} instead of {next}",
+                    "a consumer of {tp} received offset {} instead of {expected_offset}",
                     record.offset
                 ));
             }
         }
+
         let end = log.map_or(0, |log| log.end().0);
         if batch.high_watermark > end {
             return violation(format!(

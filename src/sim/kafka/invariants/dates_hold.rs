@@ -1,6 +1,6 @@
-//! Records follow the wall clock, and sessions do not (`base::time`). A record has the date of its
-//! send, is not refused for it, and is not deleted before its retention is over. A jump of the date
-//! fences no broker.
+//! Records follow the wall clock, and sessions do not (`base::time`). A record's timestamp is the
+//! date at which it was sent. It is not refused for that timestamp, and not deleted before its
+//! retention is over. A jump of the date fences no broker.
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
@@ -12,29 +12,30 @@ use super::super::records::RecordName;
 use super::super::world::HasWallClock;
 use super::{Checked, Checker, Violation, World};
 
-/// The shortest retention in a run, and the configs of a topic that has it. A sleep outlasts it.
+/// The shortest retention in a run. A simulated sleep of the computer lasts longer.
 const RETENTION: Duration = Duration::from_secs(3600);
+/// The configs of a topic with that retention.
 pub(crate) const EXPIRING: [(&str, &str); 2] =
     [("retention.ms", "3600000"), ("segment.ms", "1000")];
 
 /// Checks the brokers' events.
 #[derive(Debug, Default)]
 pub(crate) struct DatesHold {
-    seen: usize,
+    events_checked: usize,
     /// How often retention has deleted records.
     pub(crate) expiries: u64,
 }
 
 impl DatesHold {
-    /// `stable`: the number of brokers that have no reason to be fenced, because only the date has
-    /// moved so far.
+    /// Checks the new events. Brokers with ids up to `stable` have no reason to be fenced, because
+    /// only the date has moved so far.
     pub(crate) fn check(&mut self, world: &World, checker: &Checker, stable: usize) -> Checked {
-        let new = world
+        let new_events = world
             .events()
-            .get(self.seen..)
+            .get(self.events_checked..)
             .filter(|_| world.wall_clock().has_jumped());
-        self.seen = world.events().len();
-        for (_, broker, event) in new.unwrap_or_default() {
+        self.events_checked = world.events().len();
+        for (_, broker, event) in new_events.unwrap_or_default() {
             match event {
                 ClusterEvent::BrokerFenced { id } if id.0 as usize <= stable => {
                     return violation(format!("broker {id} is fenced after a jump of the date"));
@@ -56,14 +57,16 @@ impl DatesHold {
                         topic: topic.clone(),
                         partition: *partition,
                     };
-                    let limit =
+                    let newest_expired =
                         (world.date_of(*broker).unwrap_or_default() - RETENTION).as_timestamp();
                     let mut records = (from.0..to.0)
                         .filter_map(|at| checker.history.named(&tp)?.record(Offset(at)));
-                    if let Some(young) = records.find(|record| record.timestamp > limit) {
+                    if let Some(unexpired) =
+                        records.find(|record| record.timestamp > newest_expired)
+                    {
                         return violation(format!(
                             "record {} of {tp} expires before its date",
-                            young.offset
+                            unexpired.offset
                         ));
                     }
                 }
@@ -73,13 +76,20 @@ impl DatesHold {
         Ok(())
     }
 
-    /// Checks a send's error. `oldest`: the time of the first call that may have shared its batch.
+    /// Checks a send's error. `oldest` is the time of the first call that may have shared its
+    /// batch.
     pub(crate) fn failed(world: &World, oldest: Instant, error: &ClientError) -> Checked {
         // A broker that starts after the clock was set back knows nothing of the later date, and
         // must refuse what is far ahead.
-        let is_unknown = |(at, by_ms): (Instant, i64)| by_ms < 0 && at <= world.last_start();
+        let is_set_back_before_start =
+            |(at, by_ms): (Instant, i64)| by_ms < 0 && at <= world.last_start();
         let is_refused = error.kind == FailureKind::Protocol(ErrorCode::InvalidTimestamp);
-        match is_refused && !world.wall_clock().jumps_since(oldest).any(is_unknown) {
+        match is_refused
+            && !world
+                .wall_clock()
+                .jumps_since(oldest)
+                .any(is_set_back_before_start)
+        {
             true => violation(format!("a send is refused for its timestamp: {error:?}")),
             false => Ok(()),
         }
@@ -98,11 +108,12 @@ impl DatesHold {
         for (_, by_ms) in clock.jumps_since(sent_at).rev() {
             dates.extend(dates.last().map(|later| later - by_ms));
         }
-        let places = names
+
+        let locations = names
             .iter()
             .flat_map(|name| checker.no_duplicates.places(name));
         let mut records =
-            places.filter_map(|(tp, offset)| checker.history.named(tp)?.record(*offset));
+            locations.filter_map(|(tp, offset)| checker.history.named(tp)?.record(*offset));
         match records.find(|record| !dates.contains(&record.timestamp)) {
             Some(record) => violation(format!(
                 "{names:?} were sent at {dates:?}, not at {}",

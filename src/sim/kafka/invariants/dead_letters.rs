@@ -1,7 +1,7 @@
-//! A dead letter (KIP-1191) is of a record that a member of the share group rejected, or that was
-//! delivered as often as the group allows. Once the group is quiet, it has accepted each record or
-//! written a dead letter for it (`workers`). There may be several for one record, because a broker
-//! does not write the dead letter and the group's state at once.
+//! A dead letter (KIP-1191) is written only for a record that a member of the share group rejected,
+//! or that has reached the group's delivery limit. At the end of a run, each record is accepted or
+//! has a dead letter, which `workers` checks. A record may have several dead letters, because a
+//! broker does not write the dead letter and the group's state atomically.
 
 use std::collections::BTreeSet;
 
@@ -15,30 +15,31 @@ use super::{Checked, Violation};
 #[derive(Debug, Default)]
 pub struct DeadLetters {
     rejected: BTreeSet<i64>,
-    dead: BTreeSet<i64>,
+    dead_lettered: BTreeSet<i64>,
     /// The dead letters below this offset were checked.
-    checked: Offset,
+    checked_up_to: Offset,
 }
 
 impl DeadLetters {
-    /// A member rejects the record at `offset`. The broker may not hear of it.
+    /// Notes that a member has rejected the record at `offset`. The rejection may never reach the
+    /// broker.
     pub fn rejects(&mut self, offset: Offset) {
         self.rejected.insert(offset.0);
     }
 
-    /// Checks the new dead letters. `deliveries_max`: how often the group allows to deliver a
-    /// record.
+    /// Checks the new dead letters. `deliveries_max` is the group's delivery limit.
     pub fn look(&mut self, letters: &Committed, deliveries_max: i64) -> Checked {
-        while self.checked < letters.end() {
-            let letter = letters.record(self.checked);
-            self.checked = self.checked.plus(1);
+        while self.checked_up_to < letters.end() {
+            let letter = letters.record(self.checked_up_to);
+            self.checked_up_to = self.checked_up_to.plus(1);
             let Some(letter) = letter else { continue };
+
             let number = |name| header(letter, name).and_then(|text| text.parse::<i64>().ok());
             let offset = number("offset");
             let deliveries = number("delivery.count");
             let is_exhausted = deliveries.is_some_and(|deliveries| deliveries >= deliveries_max);
             match offset.filter(|offset| is_exhausted || self.rejected.contains(offset)) {
-                Some(offset) => drop(self.dead.insert(offset)),
+                Some(offset) => drop(self.dead_lettered.insert(offset)),
                 None => {
                     let what = format!("nobody rejected the record of the dead letter {letter:?}");
                     return Err(Violation {
@@ -53,7 +54,7 @@ impl DeadLetters {
 
     /// True if there is a dead letter for the record at `offset`.
     pub fn has(&self, offset: i64) -> bool {
-        self.dead.contains(&offset)
+        self.dead_lettered.contains(&offset)
     }
 
     /// True if a member has rejected the record at `offset`.

@@ -12,37 +12,45 @@ use super::{Checked, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct ElectionsNeeded {
-    /// The brokers that hear no leader now, and when each broker last heard none.
-    without: BTreeSet<BrokerId>,
-    last_without: BTreeMap<BrokerId, Instant>,
-    asks_since: BTreeMap<BrokerId, Instant>,
-    stood: BTreeMap<BrokerId, LeaderEpoch>,
+    /// The brokers that currently hear no leader.
+    leaderless: BTreeSet<BrokerId>,
+    /// When each broker last heard no leader.
+    last_leaderless_at: BTreeMap<BrokerId, Instant>,
+    /// When each prospective voter began its pre-vote.
+    pre_vote_since: BTreeMap<BrokerId, Instant>,
+    /// The last epoch in which each broker was a candidate.
+    candidate_in_epoch: BTreeMap<BrokerId, LeaderEpoch>,
 }
 
 impl ElectionsNeeded {
     pub(super) fn quorum(&mut self, now: Instant, broker: BrokerId, quorum: &Quorum) -> Checked {
         if quorum.hears_leader() {
-            self.without.remove(&broker);
+            self.leaderless.remove(&broker);
         } else {
-            self.without.insert(broker);
-            self.last_without.insert(broker, now);
+            self.leaderless.insert(broker);
+            self.last_leaderless_at.insert(broker, now);
         }
+
         let epoch = quorum.epoch();
         match quorum.role_name() {
             "prospective" => {
-                self.asks_since.entry(broker).or_insert(now);
+                self.pre_vote_since.entry(broker).or_insert(now);
             }
-            "candidate" if self.stood.insert(broker, epoch) != Some(epoch) => {
-                let asked = self.asks_since.remove(&broker);
-                let since = |at: Instant| {
-                    let lost = |id: &BrokerId| {
-                        self.without.contains(id)
-                            || self.last_without.get(id).is_some_and(|lost| *lost >= at)
+            "candidate" if self.candidate_in_epoch.insert(broker, epoch) != Some(epoch) => {
+                let pre_vote_began = self.pre_vote_since.remove(&broker);
+                let leaderless_voters_since = |at: Instant| {
+                    let was_leaderless = |id: &BrokerId| {
+                        self.leaderless.contains(id)
+                            || self
+                                .last_leaderless_at
+                                .get(id)
+                                .is_some_and(|last| *last >= at)
                     };
-                    quorum.voters().filter(lost).count()
+                    quorum.voters().filter(was_leaderless).count()
                 };
-                let needed = quorum.voters().len() / 2 + 1;
-                if needed > 1 && asked.map_or(0, since) < needed {
+
+                let majority = quorum.voters().len() / 2 + 1;
+                if majority > 1 && pre_vote_began.map_or(0, leaderless_voters_since) < majority {
                     let what = format!(
                         "broker {broker} begins epoch {epoch}, although a majority hears its leader"
                     );
@@ -53,7 +61,7 @@ impl ElectionsNeeded {
                 }
             }
             _ => {
-                self.asks_since.remove(&broker);
+                self.pre_vote_since.remove(&broker);
             }
         }
         Ok(())

@@ -32,16 +32,18 @@ impl GroupOffsetsMonotonic {
         else {
             return Ok(());
         };
-        let place = (group, topic, partition);
+
+        let group_partition = (group, topic, partition);
         let Some(value) = value else {
-            self.committed.remove(&place);
+            self.committed.remove(&group_partition);
             return Ok(());
         };
-        let before = self.committed.insert(place.clone(), value.offset);
+
+        let before = self.committed.insert(group_partition.clone(), value.offset);
         match before.filter(|before| *before > value.offset) {
             None => Ok(()),
             Some(before) => violation(format!(
-                "{place:?} went back from {before} to {}",
+                "{group_partition:?} went back from {before} to {}",
                 value.offset
             )),
         }

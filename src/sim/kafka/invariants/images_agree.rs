@@ -14,8 +14,10 @@ use super::{Checked, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct ImagesAgree {
+    /// The first image that was seen at each offset, and the broker that had it.
     by_offset: BTreeMap<Offset, (BrokerId, MetadataImage)>,
-    at: BTreeMap<BrokerId, Offset>,
+    /// The offset at which each broker's image was last checked.
+    replayed_by: BTreeMap<BrokerId, Offset>,
     snapshots: BTreeMap<BrokerId, SnapshotId>,
 }
 
@@ -26,10 +28,10 @@ impl ImagesAgree {
         replayed: Offset,
         image: &MetadataImage,
     ) -> Checked {
-        if self.at.insert(broker, replayed) == Some(replayed) {
+        if self.replayed_by.insert(broker, replayed) == Some(replayed) {
             return Ok(());
         }
-        self.agrees(broker, replayed, image)
+        self.compare_with_first(broker, replayed, image)
     }
 
     /// Checks a broker's newest snapshot.
@@ -37,6 +39,7 @@ impl ImagesAgree {
         if self.snapshots.insert(broker, snapshot.id) == Some(snapshot.id) {
             return Ok(());
         }
+
         let mut image = MetadataImage::default();
         for (header, range) in batches(&snapshot.bytes).map_while(Result::ok) {
             let records = decode_records(&snapshot.bytes.slice(range)).unwrap_or_default();
@@ -46,19 +49,25 @@ impl ImagesAgree {
                 }
             }
         }
-        self.agrees(broker, snapshot.id.end, &image)
+        self.compare_with_first(broker, snapshot.id.end, &image)
     }
 
-    fn agrees(&mut self, broker: BrokerId, replayed: Offset, image: &MetadataImage) -> Checked {
-        let (first, known) = self
+    fn compare_with_first(
+        &mut self,
+        broker: BrokerId,
+        replayed: Offset,
+        image: &MetadataImage,
+    ) -> Checked {
+        let (first_broker, first_image) = self
             .by_offset
             .entry(replayed)
             .or_insert_with(|| (broker, image.clone()));
-        if known == image {
+        if first_image == image {
             return Ok(());
         }
-        let what =
-            format!("at offset {replayed} the metadata of brokers {first} and {broker} differ");
+        let what = format!(
+            "at offset {replayed} the metadata of brokers {first_broker} and {broker} differ"
+        );
         Err(Violation {
             invariant: "images_agree",
             what,

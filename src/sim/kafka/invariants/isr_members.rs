@@ -14,7 +14,7 @@ use super::{Checked, History, Losses, Violation, World};
 #[derive(Debug, Clone, Default)]
 pub(super) struct IsrMembers {
     newest: Offset,
-    seen: BTreeMap<LogId, PartitionEpoch>,
+    checked_epochs: BTreeMap<LogId, PartitionEpoch>,
 }
 
 impl IsrMembers {
@@ -35,14 +35,17 @@ impl IsrMembers {
             return Ok(());
         }
         self.newest = replayed;
+
         for (topic_id, topic, partition, state) in image.partitions() {
             let log = LogId {
                 topic_id,
                 partition,
             };
-            if self.seen.insert(log, state.partition_epoch) == Some(state.partition_epoch) {
+            if self.checked_epochs.insert(log, state.partition_epoch) == Some(state.partition_epoch)
+            {
                 continue;
             }
+
             let name = format!("{}-{partition}", topic.name);
             let inactive = state.isr.iter().find(|id| !image.is_active(**id));
             if let Some(id) = inactive.filter(|_| state.isr.len() > 1) {
@@ -50,12 +53,13 @@ impl IsrMembers {
                     "broker {id} is in the ISR of {name}, but is not active: {state:?}"
                 ));
             }
+
             let end = history.log(log).map(|log| log.end()).unwrap_or_default();
             for id in &state.isr {
-                let has = stored_end(world, *id, log);
-                if has < end && !losses.may_miss(*id, image) {
+                let stored_up_to = stored_end(world, *id, log);
+                if stored_up_to < end && !losses.may_miss(*id, image) {
                     let what = format!(
-                        "broker {id} is in the ISR of {name} with records up to {has}, but {end} is committed"
+                        "broker {id} is in the ISR of {name} with records up to {stored_up_to}, but {end} is committed"
                     );
                     return violation(what);
                 }

@@ -1,5 +1,5 @@
-//! Brokers whose stored records a fault has removed. Until such a broker has registered again, the
-//! cluster can't know of the loss, and missing records on it are no violation.
+//! Tracks the brokers whose stored records a fault has removed. Until such a broker has registered
+//! again, the cluster can't know of the loss, so records that it lacks are not a violation.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use super::World;
 pub struct Losses {
     /// The last broker epoch in which each broker ran.
     epochs: BTreeMap<BrokerId, BrokerEpoch>,
-    /// The same at the time of a loss.
+    /// The broker epoch in which each broker has lost records.
     lost_in: BTreeMap<BrokerId, BrokerEpoch>,
 }
 
@@ -22,17 +22,17 @@ impl Losses {
     /// Notes a broker's epoch.
     pub(super) fn replayed(&mut self, id: BrokerId, broker: &Broker) {
         if let Some(registered) = broker.image().broker(id) {
-            let known = self.epochs.entry(id).or_default();
-            *known = registered.epoch.max(*known);
+            let highest_epoch = self.epochs.entry(id).or_default();
+            *highest_epoch = registered.epoch.max(*highest_epoch);
         }
     }
 
     /// Notes that a broker is about to lose records.
     pub(super) fn happens(&mut self, world: &World, id: BrokerId) {
-        let known = images(world).filter_map(|image| Some(image.broker(id)?.epoch));
+        let registered_epochs = images(world).filter_map(|image| Some(image.broker(id)?.epoch));
         self.lost_in.insert(
             id,
-            known
+            registered_epochs
                 .chain(self.epochs.get(&id).copied())
                 .max()
                 .unwrap_or_default(),
@@ -41,12 +41,14 @@ impl Losses {
 
     /// True if the broker has lost records, and this metadata is from before its next registration.
     pub(super) fn may_miss(&self, id: BrokerId, image: &MetadataImage) -> bool {
-        self.lost_in
-            .get(&id)
-            .is_some_and(|lost| image.broker(id).is_none_or(|known| known.epoch <= *lost))
+        self.lost_in.get(&id).is_some_and(|lost_epoch| {
+            image
+                .broker(id)
+                .is_none_or(|registration| registration.epoch <= *lost_epoch)
+        })
     }
 
-    /// True while a running broker does not know of a loss yet.
+    /// True while some running broker's metadata is from before a loss.
     pub fn in_sight(&self, world: &World) -> bool {
         self.lost_in
             .keys()

@@ -23,7 +23,7 @@ impl PartitionOrder {
     pub fn at_the_end(&self, history: &History) -> Checked {
         for log in history.partitions() {
             let mut seen = BTreeSet::new();
-            let mut last: BTreeMap<String, u64> = BTreeMap::new();
+            let mut last_numbers: BTreeMap<String, u64> = BTreeMap::new();
             for record in log.records() {
                 let Some(name) = record.value.as_deref().and_then(RecordName::read) else {
                     continue;
@@ -31,10 +31,11 @@ impl PartitionOrder {
                 if !self.acked.contains(&name) || !seen.insert(name.clone()) {
                     continue;
                 }
-                let before = last.insert(name.producer.clone(), name.number);
-                if let Some(before) = before.filter(|before| *before > name.number) {
+
+                let previous = last_numbers.insert(name.producer.clone(), name.number);
+                if let Some(previous) = previous.filter(|previous| *previous > name.number) {
                     let what = format!(
-                        "in {:?}, {name} at {} comes after {before}",
+                        "in {:?}, {name} at {} comes after {previous}",
                         log.tp, record.offset
                     );
                     return Err(Violation {

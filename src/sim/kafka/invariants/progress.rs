@@ -1,14 +1,13 @@
 //! After the last fault the cluster recovers: every partition has a leader, all its replicas are in
 //! sync and have every record, and all brokers have the same metadata (openraft's turmoil tests:
-//! heal, then require progress). The functions here return what is still missing; `run` sets the
-//! virtual time within which nothing may be missing.
+//! heal, then require progress). Each function here describes what has not happened yet. `run` sets
+//! the deadline, in virtual time.
 
 use tabmq_broker::Broker;
 
 use super::{History, World};
 
-/// The first thing that is missing until all brokers, leaders and ISRs have recovered; `None` if
-/// nothing is.
+/// Describes the first broker, leader or ISR that has not recovered; `None` if all have.
 pub fn metadata_caught_up(world: &World) -> Option<String> {
     let mut replayed = None;
     for id in world.ids() {
@@ -21,15 +20,17 @@ pub fn metadata_caught_up(world: &World) -> Option<String> {
                 broker.replayed()
             ));
         }
+
         let quorum = broker.quorum();
         if quorum
             .voter_directory(id)
-            .is_some_and(|known| !known.is_nil() && known != quorum.directory())
+            .is_some_and(|directory| !directory.is_nil() && directory != quorum.directory())
         {
             return Some(format!(
                 "broker {id} is a voter with a storage that it has lost"
             ));
         }
+
         for (_, topic, partition, state) in broker.image().partitions() {
             if state.leader.is_none() || state.isr.len() != state.replicas.len() {
                 let name = &topic.name;
@@ -45,6 +46,7 @@ pub fn all_caught_up(world: &World, history: &History) -> Option<String> {
     if let Some(missing) = metadata_caught_up(world) {
         return Some(missing);
     }
+
     for id in world.ids() {
         let Some(broker) = world.broker(id) else {
             continue;

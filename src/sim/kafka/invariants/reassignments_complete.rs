@@ -1,7 +1,7 @@
-//! A reassignment completes only when every added replica is in sync; if the partition is left with
-//! fewer replicas, only when all of them are (KIP-455, and Kafka 4.3's rule). The ISR and the
-//! eligible leader replicas contain only replicas of the partition. Checked when the first broker
-//! replays a state of the metadata.
+//! A reassignment completes only when every added replica is in sync. If it reduces the number of
+//! replicas, all remaining ones must be in sync (KIP-455, and Kafka 4.3's rule). The ISR and the
+//! eligible leader replicas contain only replicas of the partition. Each state of the metadata is
+//! checked when the first broker replays it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,27 +12,29 @@ use super::{Checked, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct ReassignmentsComplete {
-    newest: Offset,
+    checked_up_to: Offset,
+    /// The last state that was checked of each partition.
     last: BTreeMap<LogId, PartitionState>,
     /// For each broker that was removed from a partition, the epoch of the partition's last
     /// removal.
-    taken_off: BTreeMap<(LogId, BrokerId), PartitionEpoch>,
+    removed_at: BTreeMap<(LogId, BrokerId), PartitionEpoch>,
 }
 
 impl ReassignmentsComplete {
     /// True if broker `id` was removed from the partition after the partition epoch `known`. It may
     /// have been added again since.
     pub(super) fn took_off(&self, log: LogId, id: BrokerId, known: PartitionEpoch) -> bool {
-        self.taken_off
+        self.removed_at
             .get(&(log, id))
             .is_some_and(|epoch| *epoch > known)
     }
 
     pub(super) fn replayed(&mut self, replayed: Offset, image: &MetadataImage) -> Checked {
-        if replayed <= self.newest {
+        if replayed <= self.checked_up_to {
             return Ok(());
         }
-        self.newest = replayed;
+        self.checked_up_to = replayed;
+
         for (topic_id, topic, partition, state) in image.partitions() {
             let log = LogId {
                 topic_id,
@@ -45,6 +47,7 @@ impl ReassignmentsComplete {
             {
                 continue;
             }
+
             let before = self.last.insert(log, state.clone());
             let name = format!("{}-{partition}", topic.name);
             if let Some(id) = state
@@ -57,14 +60,16 @@ impl ReassignmentsComplete {
                     "broker {id} is in the ISR or ELR of {name}, but is no replica: {state:?}"
                 ));
             }
+
             for id in before.iter().flat_map(|before| &before.replicas) {
                 if !state.replicas.contains(id) {
-                    self.taken_off.insert((log, *id), state.partition_epoch);
+                    self.removed_at.insert((log, *id), state.partition_epoch);
                 }
             }
-            let next =
+
+            let is_previous_epoch =
                 |before: &&PartitionState| before.partition_epoch.0 + 1 == state.partition_epoch.0;
-            if let Some(before) = before.as_ref().filter(next)
+            if let Some(before) = before.as_ref().filter(is_previous_epoch)
                 && completes(before, state)
                 && must_be_in_sync(before, state)
                     .iter()
@@ -82,17 +87,19 @@ impl ReassignmentsComplete {
 /// True if the change completes a reassignment: it removes the replaced replicas. Cancelling
 /// removes the added ones instead.
 fn completes(before: &PartitionState, after: &PartitionState) -> bool {
-    let without = |gone: &[BrokerId]| -> BTreeSet<BrokerId> {
+    let without = |excluded: &[BrokerId]| -> BTreeSet<BrokerId> {
         before
             .replicas
             .iter()
             .copied()
-            .filter(|id| !gone.contains(id))
+            .filter(|id| !excluded.contains(id))
             .collect()
     };
-    let now: BTreeSet<BrokerId> = after.replicas.iter().copied().collect();
+    let replicas_after: BTreeSet<BrokerId> = after.replicas.iter().copied().collect();
     let ended = before.is_reassigning() && !after.is_reassigning();
-    ended && now == without(&before.removing) && now != without(&before.adding)
+    ended
+        && replicas_after == without(&before.removing)
+        && replicas_after != without(&before.adding)
 }
 
 /// The replicas that a reassignment waits for.

@@ -34,14 +34,15 @@ impl RevokedFirst {
         let GroupChange::Current(member, current) = change else {
             return Ok(());
         };
+
         let owners = self.owners.entry(group).or_default();
         owners.retain(|_, owner| *owner != member);
-        for place in current
+        for partition in current
             .iter()
             .flat_map(|current| current.assigned.keys().chain(current.revoking.keys()))
         {
-            if let Some(owner) = owners.insert(*place, member.clone()) {
-                let what = format!("{member} got {place}, which {owner} has not given up");
+            if let Some(owner) = owners.insert(*partition, member.clone()) {
+                let what = format!("{member} got {partition}, which {owner} has not given up");
                 return Err(Violation {
                     invariant: "revoked_first",
                     what,

@@ -1,4 +1,4 @@
-//! What the computer does to a world: its date jumps, and its storage does not answer.
+//! Applies the faults of `crate::computer` to a world: the date jumps, and storage does not answer.
 
 use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant, Skewed};
@@ -46,7 +46,7 @@ impl World {
         )
     }
 
-    /// When a broker has last started.
+    /// The last time at which any broker has started.
     pub(crate) fn last_start(&self) -> Instant {
         self.nodes
             .values()
@@ -55,7 +55,8 @@ impl World {
             .unwrap_or_default()
     }
 
-    /// Lets no storage operation that a broker submits from now on complete within `time`.
+    /// Delays the storage operations that a broker submits from now on, so that none completes
+    /// within `time`.
     pub(crate) fn stall_storage(&mut self, id: BrokerId, time: Duration) {
         let end = self
             .stream_ends

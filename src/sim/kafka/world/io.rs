@@ -14,25 +14,29 @@ impl World {
         let Some(node) = self.nodes.get_mut(&id) else {
             return;
         };
-        // A watcher learns the cause of each output, and a paused broker's host holds single
-        // inputs.
-        let groups = self.tap.0.is_none() && node.paused_at.is_none() && node.held.is_empty();
-        let own = (id, node.incarnation);
-        // New metadata may remove a replica, and the flushed note of a clean shutdown ends the
-        // broker, so the checks must first see what they have committed. The broker itself ends a
-        // run of results at such an operation.
-        let joins = |next: &WorldEvent| {
-            groups
+
+        // Complete operations one at a time if an observer needs the cause of each output, or if
+        // the host holds inputs back for a pause.
+        let may_batch = self.tap.0.is_none() && node.paused_at.is_none() && node.held.is_empty();
+        let owner = (id, node.incarnation);
+
+        // Some operations must begin a new batch, so that the invariant checks first see what the
+        // earlier ones have committed: new metadata may remove a replica, and the flushed note of a
+        // clean shutdown ends the broker. The broker itself also splits a batch of results at such
+        // an operation.
+        let joins_batch = |next: &WorldEvent| {
+            may_batch
                 && matches!(next, WorldEvent::Io { id, incarnation, op, .. }
-                    if (*id, *incarnation) == own && op.log() != Some(LogId::METADATA)
+                    if (*id, *incarnation) == owner && op.log() != Some(LogId::METADATA)
                         && !matches!(op, IoOp::WriteMeta { flush: true, .. }))
         };
+
         let mut results = vec![(io, node.storage.execute(op))];
         loop {
             if let Some(rng) = node.io_completed() {
                 return self.crash_midway(id, rng);
             }
-            let Some((at, next)) = self.queue.pop_if(self.now, joins) else {
+            let Some((at, next)) = self.queue.pop_if(self.now, joins_batch) else {
                 break;
             };
             self.digest = digest(self.digest, at, &next);
@@ -40,6 +44,7 @@ impl World {
                 results.push((io, node.storage.execute(op)));
             }
         }
+
         match <[_; 1]>::try_from(results) {
             Ok([(io, result)]) => self.give_input(id, Input::Completed { io, result }),
             Err(results) => self.turn(id, |broker, now| broker.handle_completed(now, results)),

@@ -1,4 +1,5 @@
-//! Lets the brokers of a world sleep, by the rule of their hosts in workers.
+//! Lets the brokers of a world sleep when they are idle, by the same rule as the real hosts in
+//! workers.
 
 use super::World;
 use crate::node::Node;
@@ -20,18 +21,20 @@ impl World {
                     .is_some_and(|broker| broker.is_idle(now))
         };
         let has_fault = !self.cuts.is_empty() || !self.splits.is_empty();
-        let sleeps = !has_fault && self.nodes.values().all(is_idle);
+        let should_sleep = !has_fault && self.nodes.values().all(is_idle);
+
         for id in self.ids() {
             if let Some(node) = self.nodes.get_mut(&id)
                 && let Some(broker) = node
                     .broker
                     .as_mut()
-                    .filter(|broker| broker.is_asleep() != sleeps)
+                    .filter(|broker| broker.is_asleep() != should_sleep)
             {
-                broker.set_asleep(node.clock.read(self.now), sleeps);
+                broker.set_asleep(node.clock.read(self.now), should_sleep);
                 self.drain_outputs(id);
             }
         }
+
         for node in self.nodes.values_mut().filter(|_| has_fault) {
             node.broker
                 .iter_mut()

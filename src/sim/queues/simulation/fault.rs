@@ -8,7 +8,7 @@ use tabmq_sim::{Fault, FaultKind};
 
 use super::layout::{one_in, pick};
 
-/// One fault. Its times are those of Kafka's faults.
+/// One fault. `at_ms` and `for_ms` mean the same as in Kafka's `Fault`.
 #[derive(Debug, Clone)]
 pub(super) struct QueueFault {
     pub(super) at_ms: u64,
@@ -24,8 +24,8 @@ pub(super) enum Kind {
     /// or not.
     ShutDown,
     Pause,
-    /// Another server starts, and the first keeps its clients. If that is paused, it resumes when
-    /// the fault is over.
+    /// A second server starts, and the first keeps its clients. If the first is paused, it resumes
+    /// when the fault is over.
     Double {
         is_paused: bool,
     },
@@ -37,20 +37,21 @@ pub(super) enum Kind {
     Stall {
         client: u64,
     },
-    /// The broker that leads the journal at first crashes.
+    /// The broker that initially leads the journal's partition crashes.
     CrashLeader {
         seed: u64,
     },
-    /// That broker is cut off from the others.
+    /// The journal's initial leader is cut off from the other brokers.
     IsolateLeader,
-    /// The server can't reach that broker.
+    /// The queue server can't reach the journal's initial leader.
     HideLeader,
     /// The quota of each broker is used up.
     FullDisks,
 }
 
 impl QueueFault {
-    /// This fault as faults of brokers; none if it is not of that kind.
+    /// Translates this fault to faults of Kafka's brokers. A fault of the queue server or a client
+    /// gives none.
     pub(super) fn of_brokers(&self, leader: BrokerId, brokers: &[BrokerId]) -> Vec<Fault> {
         let kinds = match self.kind {
             Kind::CrashLeader { seed } => vec![FaultKind::Crash {
@@ -129,7 +130,9 @@ pub(super) fn draw(rng: &mut Rng, span_ms: u64) -> Vec<QueueFault> {
             for_ms: 1 + rng.below(for_max_ms),
             kind,
         };
-        // A server has most to lose while its writes are not committed.
+
+        // A server has most to lose while its writes are not committed. So half of the long faults,
+        // which hold up its writes, come with a kill or a second server.
         if for_max_ms >= 2500 && one_in(rng, 2) {
             let kind = pick(
                 rng,

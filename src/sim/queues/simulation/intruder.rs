@@ -16,7 +16,7 @@ pub(super) struct Intruder {
     pub(super) producer: KafkaClient<Producer>,
     rng: Rng,
     next_at: Instant,
-    /// It writes until then.
+    /// The time at which it stops writing.
     pub(super) until: Instant,
 }
 
@@ -36,6 +36,7 @@ impl Intruder {
             return;
         }
         self.next_at = world.now() + Duration::from_millis(1 + self.rng.below(1000));
+
         let key = Some(self.junk());
         let value = (!one_in(&mut self.rng, 4)).then(|| self.junk());
         let topics = vec![(
@@ -56,7 +57,8 @@ impl Intruder {
             .give(world, ClientInput::Call(CallId(self.next_at.0), send));
     }
 
-    /// A byte that could be a kind or a version, and then text.
+    /// Random bytes that resemble a record of the journal: a byte that could be a kind or a
+    /// version, and then text.
     fn junk(&mut self) -> Bytes {
         let first = self.rng.below(20) as u8;
         let length = 1 + self.rng.below(30);

@@ -15,7 +15,7 @@ pub(super) const DELAYED: &str = "later";
 pub(super) const SOURCE: &str = "source";
 pub(super) const SOURCE_PARTITIONS: i32 = 2;
 
-/// True once in `times`.
+/// True with a probability of one in `times`.
 pub(super) fn one_in(rng: &mut Rng, times: u64) -> bool {
     rng.below(times) == 0
 }
@@ -34,15 +34,16 @@ pub(super) enum Kind {
     Stream,
 }
 
-/// One queue. Others are named by their index in the layout.
+/// One queue. It refers to other queues by their index in the layout.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Queue {
     pub(super) name: String,
     pub(super) kind: Kind,
     pub(super) max_priority: u8,
-    /// With it, a message may also have a shorter time of its own.
+    /// The queue's time to live for messages. If it has one, a message may also have a shorter one
+    /// of its own.
     pub(super) ttl_ms: Option<u64>,
-    /// With `x-overflow`.
+    /// The values of `x-max-length` and `x-overflow`.
     pub(super) max_length: Option<(u64, &'static str)>,
     pub(super) delivery_limit: Option<u64>,
     pub(super) is_single_active: bool,
@@ -55,7 +56,7 @@ pub(super) struct Queue {
     pub(super) is_in_fanout: bool,
     /// True if its consumers may do without acks.
     pub(super) allows_no_ack: bool,
-    /// Those of 0-9-1.
+    /// The number of its AMQP 0-9-1 consumers.
     pub(super) consumers: usize,
     /// True if a client of AMQP 1.0 reads it.
     pub(super) has_receiver: bool,
@@ -75,8 +76,9 @@ impl Queue {
         self.origin.is_none() && !self.has_source
     }
 
-    /// True if no other client holds or takes its messages. Only the server knows whether it has
-    /// seen the end of this client's last connection.
+    /// True if the queue has a single client, and none of that client's earlier connections still
+    /// holds or takes messages. Only the server knows whether it has noticed the end of the last
+    /// connection.
     pub(super) fn has_one_reader(&self, host: &Host, server: ServerId) -> bool {
         let view = host
             .server(server)
@@ -85,7 +87,8 @@ impl Queue {
             && view.is_some_and(|view| view.consumers == 0 && view.unacked == 0)
     }
 
-    /// Messages of the same rank keep their order.
+    /// The priority level at which the queue keeps a message. Messages of the same rank keep their
+    /// order.
     pub(super) fn rank(&self, priority: Option<u8>) -> u8 {
         match self.kind {
             Kind::Quorum => u8::from(priority > Some(4)),
@@ -119,6 +122,7 @@ impl Layout {
             }
             queues.push(queue);
         }
+
         if one_in(rng, 4) {
             let name = "log".to_owned();
             let is_in_fanout = one_in(rng, 2);
@@ -130,6 +134,7 @@ impl Layout {
                 ..Queue::default()
             });
         }
+
         if one_in(rng, 4) {
             let name = "intake".to_owned();
             let consumers = 1 + rng.below(2) as usize;
@@ -143,23 +148,23 @@ impl Layout {
         Self { queues }
     }
 
-    /// Gives most durable queues a receiver of AMQP 1.0. It may replace a consumer, except in the
-    /// first queue, so that one is left.
+    /// Gives most durable queues an AMQP 1.0 receiver. A receiver may replace an AMQP 0-9-1
+    /// consumer, except in the first queue, so that the run keeps at least one of those.
     pub(super) fn add_receivers(&mut self, rng: &mut Rng) {
-        for (at, queue) in self.queues.iter_mut().enumerate() {
+        for (index, queue) in self.queues.iter_mut().enumerate() {
             queue.has_receiver = queue.kind != Kind::Transient && !one_in(rng, 3);
-            queue.consumers -= usize::from(queue.has_receiver && at > 0 && !one_in(rng, 3));
+            queue.consumers -= usize::from(queue.has_receiver && index > 0 && !one_in(rng, 3));
         }
     }
 
     /// The indexes of the queues that are `wanted`.
     pub(super) fn find(&self, wanted: impl Fn(&Queue) -> bool) -> Vec<usize> {
         (0..self.queues.len())
-            .filter(|at| wanted(&self.queues[*at]))
+            .filter(|index| wanted(&self.queues[*index]))
             .collect()
     }
 
-    /// Declares all that is durable.
+    /// The methods that declare the exchanges, the durable queues and their bindings.
     pub(super) fn durable_declarations(&self) -> Vec<Method> {
         let delayed = Table::from_iter([("x-delayed-type", Value::text("direct"))]);
         let mut methods = vec![
@@ -182,7 +187,7 @@ impl Layout {
         methods
     }
 
-    /// Declares what a server's end removes.
+    /// The methods that declare the transient queues, which are lost when a server ends.
     pub(super) fn transient_declarations(&self) -> impl Iterator<Item = Method> {
         let transient = self
             .queues

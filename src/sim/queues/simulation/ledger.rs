@@ -1,5 +1,5 @@
-//! What the clients of a run have sent and seen. A publish without a confirm is unknown, never
-//! absent.
+//! What the clients of a run have sent and received. If a publish has no confirm, the message may
+//! or may not be in its queues.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -25,7 +25,7 @@ impl Number {
         Some(Self(std::str::from_utf8(digits).ok()?.parse().ok()?))
     }
 
-    /// A body in which pieces that change places would show.
+    /// The message's body. Its padding follows a pattern, so that swapped pieces would be noticed.
     pub(super) fn body(self, padding: usize) -> Bytes {
         let filling = (0..padding).map(|at| b'a' + ((self.0 + at) % 23) as u8);
         format!("{self}.").bytes().chain(filling).collect()
@@ -44,7 +44,7 @@ pub(super) enum PublishStatus {
     /// In a transaction whose commit was not sent.
     Uncommitted,
     Unknown,
-    /// By a confirm, a commit-ok, or Kafka's ack.
+    /// The time of its confirm, its commit-ok, or Kafka's acknowledgement.
     Confirmed(Instant),
     Refused,
 }
@@ -76,7 +76,7 @@ pub(super) struct Published {
 pub(super) struct Entry {
     /// The servers that have delivered it.
     pub(super) delivered_by: BTreeSet<ServerId>,
-    /// The channel that holds it, of each server.
+    /// For each server, the channel that holds the message unacknowledged.
     pub(super) holders: BTreeMap<ServerId, u64>,
     /// True if an ack was sent, or none was needed.
     pub(super) is_acked: bool,
@@ -96,18 +96,19 @@ pub(super) struct Reader {
     pub(super) server: ServerId,
     pub(super) queue: usize,
     pub(super) opened_at: Instant,
-    /// 0: no limit.
+    /// The prefetch count, or 0 for no limit.
     pub(super) prefetch: u16,
     pub(super) no_ack: bool,
     /// True if no other channel holds or takes messages of the queue.
     pub(super) is_alone: bool,
-    /// True after its close was sent. The server has requeued what still arrives.
+    /// True after its channel.close was sent. Deliveries that still arrive have been requeued by
+    /// the server.
     pub(super) is_closing: bool,
-    /// By delivery tag.
+    /// The unacknowledged messages, by delivery tag.
     pub(super) held: BTreeMap<u64, Number>,
 }
 
-/// A delivery, before the ledger has it.
+/// A delivery with its context, as the invariants check it before the ledger records it.
 pub(super) struct Seen<'a> {
     pub(super) reader: &'a Reader,
     pub(super) number: Number,
@@ -139,13 +140,13 @@ pub(super) struct Ledger {
     /// See `Plan::long_delay_ms`.
     pub(super) long_delay_ms: u64,
     pub(super) layout: Layout,
-    /// By number.
+    /// All published messages, indexed by their `Number`.
     pub(super) published: Vec<Published>,
     pub(super) entries: BTreeMap<(usize, Number), Entry>,
     /// When each server has first reported that it runs.
     pub(super) ran_at: BTreeMap<ServerId, Instant>,
-    /// The servers that have loaded without a fence, which a full disk refused, while an earlier
-    /// one could still write.
+    /// The servers that loaded the storage without fencing an earlier server, which could still
+    /// write. This happens when a full disk refuses the fence.
     pub(super) unfenced: BTreeSet<ServerId>,
     /// The servers that have been blocked.
     pub(super) blocked: BTreeSet<ServerId>,
@@ -153,7 +154,7 @@ pub(super) struct Ledger {
     pub(super) loaded_blocked: BTreeSet<ServerId>,
     /// The servers that have ended, or were asked to.
     pub(super) ended: BTreeSet<ServerId>,
-    /// For each queue, when a consumer without acks has last lost what was on its way.
+    /// For each queue, the last time that a consumer without acks lost deliveries in flight.
     pub(super) spilled_at: BTreeMap<usize, Instant>,
 }
 

@@ -16,12 +16,12 @@ pub(super) const BEAT: Duration = Duration::from_millis(400);
 /// A server closes the connection of a client that is silent for so long.
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(4);
 
-/// What clients do.
+/// The phases of a run, which determine what the clients do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Phase {
     /// Only the declarer works.
     Setup,
-    /// Everything, while the faults happen.
+    /// All clients work, while the faults happen.
     Work,
     /// Each publisher sends one more message; all wait for their replies.
     Recover,
@@ -48,7 +48,7 @@ pub(super) trait Role {
     fn begin(&mut self, link: &mut Link, context: &mut Context<'_>);
     /// Takes a method of the server.
     fn hear(&mut self, link: &mut Link, received: Received, context: &mut Context<'_>);
-    /// Acts while no reply is due. Returns the ms until the next time.
+    /// Acts while no reply is outstanding. Returns the ms until it wants to act again.
     fn act(&mut self, link: &mut Link, context: &mut Context<'_>) -> u64;
     /// The connection is gone.
     fn end(&mut self, checker: &mut QueueChecker);
@@ -61,9 +61,9 @@ pub(super) struct Link {
     pub(super) socket: SocketId,
     pub(super) server: ServerId,
     pub(super) client: AmqpClient,
-    /// The number in the run of the channel's current opening.
+    /// Identifies the open channel in the whole run. It changes when the channel is opened again.
     pub(super) channel: u64,
-    /// The number of replies that are due.
+    /// The number of methods that still wait for their reply.
     pub(super) calls: usize,
     pub(super) sent_at: Instant,
     /// Set by a role that wants its process to end.

@@ -18,12 +18,13 @@ pub struct Plan {
     pub(super) cache_bytes: usize,
     /// How many messages are larger than a record of the journal.
     pub(super) large_bodies: u64,
-    /// The size of the larger of the other bodies. With kilobytes, the server writes old records
-    /// again.
+    /// The size of the largest ordinary bodies. If they have kilobytes, the server rewrites old
+    /// records of the journal.
     pub(super) body_bytes: u64,
     /// True if the journal has tiny segments, so that it is compacted.
     pub(super) compacts: bool,
-    /// True if the server is replaced when all is at rest, to compare the journal with memory.
+    /// True if the server is replaced after all traffic has ended, to compare the state that the
+    /// journal gives with the state in memory.
     pub(super) reloads: bool,
     /// True if a Kafka producer writes into the journal while the faults happen.
     pub(super) has_intruder: bool,
@@ -60,22 +61,22 @@ impl Plan {
     /// Each fault in words, by number.
     pub fn faults(&self) -> Vec<String> {
         let of_cluster = self.cluster.faults.iter().map(ToString::to_string);
-        let own = self.faults.iter().map(ToString::to_string);
+        let of_queue_server = self.faults.iter().map(ToString::to_string);
         of_cluster
-            .chain(own)
+            .chain(of_queue_server)
             .chain(self.computer.iter().map(ToString::to_string))
             .collect()
     }
 
     /// The same plan with only these of its faults, by number.
     pub fn with_faults(&self, kept: &[usize]) -> Self {
-        let own = (self.cluster.faults.len()..)
+        let kept_faults = (self.cluster.faults.len()..)
             .zip(&self.faults)
-            .filter(|(at, _)| kept.contains(at));
-        let faults = own.map(|(_, fault)| fault.clone()).collect();
+            .filter(|(number, _)| kept.contains(number));
+        let faults = kept_faults.map(|(_, fault)| fault.clone()).collect();
         let computer = (self.cluster.faults.len() + self.faults.len()..).zip(&self.computer);
         let computer = computer
-            .filter(|(at, _)| kept.contains(at))
+            .filter(|(number, _)| kept.contains(number))
             .map(|(_, fault)| *fault)
             .collect();
         Self {
@@ -86,13 +87,14 @@ impl Plan {
         }
     }
 
-    /// Half of the seeds have clients of AMQP 1.0. Those that tests name for a rare situation are
-    /// among the others.
+    /// Half of the seeds have AMQP 1.0 clients. The seeds that tests name for a rare situation are
+    /// in the other half.
     pub(super) fn has_amqp1(&self) -> bool {
         self.seed() % 4 < 2
     }
 
-    /// What some delays have on top, in ms. Only a jump of the date gets a run past it.
+    /// The time that is added to some delays, in ms. It is so long that it only passes when the
+    /// date jumps.
     pub(super) fn long_delay_ms(&self) -> u64 {
         if self.computer.iter().any(ComputerFault::moves_date) {
             3_600_000

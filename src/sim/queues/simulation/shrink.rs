@@ -27,17 +27,18 @@ pub fn shrink(plan: &Plan, mut kept: Vec<usize>, mut outcome: Outcome) -> Failur
             .as_ref()
             .map(|violation| violation.invariant)
     };
+
     loop {
-        let before = kept.len();
-        for at in (0..before).rev() {
-            let fewer = [&kept[..at], &kept[at + 1..]].concat();
-            let without = run(&plan.with_faults(&fewer));
-            if invariant(&without) == invariant(&outcome) {
+        let count_before = kept.len();
+        for index in (0..count_before).rev() {
+            let fewer = [&kept[..index], &kept[index + 1..]].concat();
+            let outcome_without = run(&plan.with_faults(&fewer));
+            if invariant(&outcome_without) == invariant(&outcome) {
                 kept = fewer;
-                outcome = without;
+                outcome = outcome_without;
             }
         }
-        if kept.len() == before {
+        if kept.len() == count_before {
             return Failure {
                 plan: plan.clone(),
                 kept,
@@ -53,12 +54,14 @@ impl fmt::Display for Failure {
         let trace = &self.outcome.trace;
         let plan = &self.plan;
         let seed = self.plan.seed();
+
         for line in trace
             .iter()
             .skip(trace.len().saturating_sub(self.trace_lines))
         {
             writeln!(f, "{line}")?;
         }
+
         writeln!(
             f,
             "\nseed {seed}: {} brokers, a cache of {} bytes",
@@ -75,9 +78,11 @@ impl fmt::Display for Failure {
         {
             writeln!(f, "  {number}: {fault}")?;
         }
+
         if let Some(violation) = &self.outcome.violation {
             writeln!(f, "violated: {violation}")?;
         }
+
         let kept: Vec<String> = self.kept.iter().map(ToString::to_string).collect();
         let kept = if kept.is_empty() {
             "none".to_owned()

@@ -1,4 +1,4 @@
-//! Converts between the ledger's messages, which are as 0-9-1 shows them, and the bytes of AMQP
+//! Converts between the ledger's messages, which have the form of AMQP 0-9-1, and the bytes of AMQP
 //! 1.0.
 
 use bytes::Bytes;
@@ -9,7 +9,8 @@ use tabmq_queues::{Message, Properties, Table, Value as Header};
 use crate::methods;
 use crate::simulation::ledger::Number;
 
-/// The `group-id`, or `app_id`, of what a sender of AMQP 1.0 publishes.
+/// Marks the messages that an AMQP 1.0 sender has published. It is their `group-id`, which AMQP
+/// 0-9-1 shows as `app_id`.
 const GROUP: &str = "amqp1";
 
 /// A persistent message of a sender.
@@ -42,8 +43,8 @@ pub(super) fn payload(number: Number, message: &Message) -> Vec<u8> {
     payload
 }
 
-/// The bare message and the footer, if a sender of AMQP 1.0 has published it. A conversion would
-/// lose or change some of it.
+/// The bare message and the footer, if an AMQP 1.0 sender has published the message. They have
+/// parts that a conversion to AMQP 0-9-1 and back would lose or change.
 pub(super) fn bare(number: Number, message: &Message) -> Option<Vec<u8>> {
     message.properties.app_id.as_ref()?;
     let mut properties = Fields::new(code::PROPERTIES);
@@ -53,6 +54,7 @@ pub(super) fn bare(number: Number, message: &Message) -> Option<Vec<u8>> {
         Value::string(address(&message.exchange, &key)),
     );
     properties.set(property::GROUP_ID, Value::string(GROUP));
+
     let data = |part| Value::described(code::DATA, Value::Binary(message.body.slice(part)));
     let middle = message.body.len() / 2;
     let mut bytes = Vec::new();
@@ -90,11 +92,12 @@ pub(super) fn read(sections: &Sections) -> (Message, bool) {
         };
         Some((text(Some(name))?, value))
     });
+
     let app_id = text(Some(sections.properties.get(property::GROUP_ID)));
-    let is = |index| *sections.header.get(index) == Value::Bool(true);
+    let header_flag = |index| *sections.header.get(index) == Value::Bool(true);
     let properties = Properties {
         headers: Some(headers.collect()),
-        delivery_mode: if is(header::DURABLE) {
+        delivery_mode: if header_flag(header::DURABLE) {
             Some(2)
         } else {
             app_id.is_none().then_some(1)
@@ -107,6 +110,7 @@ pub(super) fn read(sections: &Sections) -> (Message, bool) {
         app_id,
         ..Properties::default()
     };
+
     let parts = sections
         .parts
         .iter()
@@ -122,5 +126,5 @@ pub(super) fn read(sections: &Sections) -> (Message, bool) {
         properties,
         body: Bytes::from(Vec::from_iter(parts).concat()),
     };
-    (message, !is(header::FIRST_ACQUIRER))
+    (message, !header_flag(header::FIRST_ACQUIRER))
 }

@@ -1,9 +1,10 @@
-//! Nothing comes back after a stored ack or reject, which a client knows of by tx.commit-ok.
-//! Nothing comes back on the server that has handled the ack. And a message whose dead letter was
-//! delivered is not in its queue for any later server.
+//! A message is not delivered again after its ack or reject was stored, which a client learns from
+//! tx.commit-ok. The server that has handled an ack does not deliver the message again, even before
+//! the ack is stored. And once a message's dead letter was delivered, no later server has the
+//! message in its original queue.
 //!
-//! A server that starts on a full disk can't fence its predecessor, and may deliver what that one
-//! still removes or dead-letters.
+//! The exception is a server that starts on a full disk. It can't fence its predecessor, so it may
+//! deliver messages that the predecessor goes on to remove or dead-letter.
 
 use tabmq_sim::invariants::{Checked, Violation};
 
@@ -14,6 +15,7 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
     if seen.entry.removed_by.contains(&server) && !seen.reader.is_closing {
         return violation(format!("{seen}, after it has handled the ack"));
     }
+
     if ledger.unfenced.contains(&server) {
         return Ok(());
     }
@@ -23,16 +25,20 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
             earlier.0
         ));
     }
-    let dead = seen
-        .queue
-        .dead
-        .and_then(|dead| ledger.entry(dead, seen.number)?.delivered_by.first());
-    if let Some(earlier) = dead.filter(|earlier| **earlier < server) {
+
+    let dead_letter_server = seen.queue.dead.and_then(|dead_letter_server| {
+        ledger
+            .entry(dead_letter_server, seen.number)?
+            .delivered_by
+            .first()
+    });
+    if let Some(earlier) = dead_letter_server.filter(|earlier| **earlier < server) {
         return violation(format!(
             "{seen}, but server {} has delivered its dead letter",
             earlier.0
         ));
     }
+
     let origin = seen
         .queue
         .origin
@@ -45,7 +51,8 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
     Ok(())
 }
 
-/// The commit-ok may arrive after a later server's delivery.
+/// Checks a stored ack against the deliveries so far, because the commit-ok may arrive after a
+/// later server's delivery.
 pub(super) fn stored(ledger: &Ledger, reader: &Reader, number: Number) -> Checked {
     match ledger
         .entry(reader.queue, number)

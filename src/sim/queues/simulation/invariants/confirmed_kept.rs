@@ -1,7 +1,7 @@
-//! A confirmed message is acknowledged by a consumer, dead-lettered, or dropped for a reason that
-//! its queue allows. So is a message that a consumer has seen, since a delivery waits for the
-//! commit, and so is the rest of that message's transaction. What is not durable is owed only while
-//! its server runs.
+//! A confirmed message is never lost: it is acknowledged by a consumer, dead-lettered, or dropped
+//! for a reason that its queue allows. The same holds for a message that a consumer has seen,
+//! because a delivery waits until the message is committed, and for the other messages of its
+//! transaction. A message that is not durable may be lost when its server ends.
 
 use std::collections::BTreeSet;
 
@@ -19,11 +19,12 @@ pub(super) fn at_the_end(ledger: &Ledger, server: ServerId) -> Checked {
     let committed: BTreeSet<Number> = durably_seen
         .filter_map(|(_, number)| ledger.published[number.0].transaction)
         .collect();
+
     let promised = ledger
         .published
         .iter()
         .enumerate()
-        .flat_map(|(at, published)| {
+        .flat_map(|(index, published)| {
             let why = match published.status {
                 PublishStatus::Confirmed(_) => Some("confirmed"),
                 _ => published
@@ -34,16 +35,17 @@ pub(super) fn at_the_end(ledger: &Ledger, server: ServerId) -> Checked {
             published
                 .queues
                 .iter()
-                .filter_map(move |queue| Some((*queue, Number(at), why?)))
+                .filter_map(move |queue| Some((*queue, Number(index), why?)))
         });
     let delivered = ledger
         .entries
         .keys()
         .map(|&(queue, number)| (queue, number, "delivered"));
+
     for (queue, number, why) in promised.chain(delivered) {
-        let is_owed =
+        let must_be_kept =
             ledger.is_durable(queue, number) || ledger.published[number.0].server == Some(server);
-        if is_owed && !has_left(ledger, queue, number) {
+        if must_be_kept && !has_left(ledger, queue, number) {
             let what = format!(
                 "{number} was {why}, and is lost from {}",
                 ledger.layout.queues[queue].name
@@ -57,12 +59,13 @@ pub(super) fn at_the_end(ledger: &Ledger, server: ServerId) -> Checked {
     Ok(())
 }
 
-fn has_left(ledger: &Ledger, at: usize, number: Number) -> bool {
-    let queue = &ledger.layout.queues[at];
-    let entry = ledger.entry(at, number);
-    let is_spilled = ledger
+/// True if the message has left the queue in a way that is allowed, or may have.
+fn has_left(ledger: &Ledger, queue_index: usize, number: Number) -> bool {
+    let queue = &ledger.layout.queues[queue_index];
+    let entry = ledger.entry(queue_index, number);
+    let may_be_lost_in_flight = ledger
         .spilled_at
-        .get(&at)
+        .get(&queue_index)
         .is_some_and(|when| *when >= ledger.published[number.0].at);
     let may_have_died = match queue.dead {
         Some(dead) => ledger.entry(dead, number).is_some(),
@@ -74,5 +77,5 @@ fn has_left(ledger: &Ledger, at: usize, number: Number) -> bool {
                     .is_some_and(|(_, overflow)| overflow == "drop-head")
         }
     };
-    entry.is_some_and(|entry| entry.is_acked) || is_spilled || may_have_died
+    entry.is_some_and(|entry| entry.is_acked) || may_be_lost_in_flight || may_have_died
 }

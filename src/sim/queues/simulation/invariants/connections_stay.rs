@@ -1,6 +1,6 @@
-//! A server closes no channel and no connection of a client that keeps to the protocol, unless the
-//! server ends: not when brokers fail, not for missed heartbeats after its own pause, and not while
-//! it blocks the client.
+//! Unless a server ends, it closes no channel and no connection of a client that follows the
+//! protocol: not when brokers fail, not for heartbeats that it missed during its own pause, and not
+//! while it blocks the client.
 
 use std::fmt::Debug;
 

@@ -16,9 +16,10 @@ pub(super) fn number_of(ledger: &Ledger, message: &Message) -> Result<Number, Vi
 pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
     let published = seen.published;
     let sent = &seen.published.message;
-    // A record of Kafka has no properties, and a dead letter has another route.
+    // A Kafka record has no properties, and a dead letter has another exchange and routing key.
     let is_record = seen.queue.kind == Kind::Stream || seen.queue.has_source;
     let keeps_route = !is_record && seen.queue.origin.is_none();
+
     let faults = [
         (
             !published
@@ -36,7 +37,9 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
         ),
         (seen.message.body != sent.body, "its body has changed"),
         (
-            !is_record && lasting(&seen.message.properties) != lasting(&sent.properties),
+            !is_record
+                && stable_properties(&seen.message.properties)
+                    != stable_properties(&sent.properties),
             "its properties have changed",
         ),
         (
@@ -46,13 +49,15 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
             "its exchange or routing key has changed",
         ),
     ];
-    match faults.iter().find(|(is_so, _)| *is_so) {
+
+    match faults.iter().find(|(is_violated, _)| *is_violated) {
         Some((_, fault)) => Err(violation(format!("{seen}, but {fault}"))),
         None => Ok(()),
     }
 }
 
-/// Between clients of AMQP 1.0, not even the encoding changes.
+/// Checks AMQP 1.0's bare message, of which not even the encoding may change between two AMQP 1.0
+/// clients.
 pub(in crate::simulation) fn bare(number: Number, sent: &[u8], received: &[u8]) -> Checked {
     if sent == received {
         Ok(())
@@ -63,8 +68,8 @@ pub(in crate::simulation) fn bare(number: Number, sent: &[u8], received: &[u8]) 
     }
 }
 
-/// Without what the server adds or removes.
-fn lasting(properties: &Properties) -> Properties {
+/// The properties without those that the server adds or removes.
+fn stable_properties(properties: &Properties) -> Properties {
     let mut headers = properties.headers.clone().unwrap_or_default();
     headers.0.retain(|(name, _)| !name.starts_with(b"x-"));
     Properties {

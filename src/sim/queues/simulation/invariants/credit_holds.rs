@@ -1,22 +1,23 @@
-//! No link gets more than its credit, and a drain uses up exactly that (part 2.6.7 of AMQP 1.0). A
-//! lower credit holds once the server has answered its flow, since transfers may be on their way.
+//! No link gets more deliveries than its credit, and a drain uses up exactly the credit (section
+//! 2.6.7 of AMQP 1.0). A reduced credit only holds once the server has answered the flow, since
+//! transfers may be in flight until then.
 
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::ledger::Reader;
 
-/// Of one link. All are delivery counts.
+/// The credit of one link. All fields are delivery counts.
 #[derive(Debug, Clone, Default)]
 pub(in crate::simulation) struct Credit {
     pub count: u32,
-    /// What the last flow allows.
+    /// The count up to which the last flow allows deliveries.
     limit: u32,
-    /// The most that a flow allows which may still be in effect.
+    /// The highest limit of any flow that may still be in effect.
     allowed: u32,
 }
 
 impl Credit {
-    /// The receiver sends a flow.
+    /// Notes that the receiver has sent a flow with this credit.
     pub fn set(&mut self, credit: u32) {
         self.limit = self.count + credit;
         self.allowed = self.allowed.max(self.limit);
@@ -36,7 +37,7 @@ impl Credit {
         )
     }
 
-    /// The server has answered the last flow with its own count.
+    /// Checks the delivery count with which the server has answered the last flow.
     pub fn answered(&mut self, reader: &Reader, count: u32, is_drain: bool) -> Checked {
         self.allowed = self.limit.max(self.count);
         let expected = if is_drain { self.allowed } else { self.count };

@@ -1,17 +1,17 @@
-//! The reason that a dead letter states is true, as far as clients can tell. Only a queue that may
-//! refuse a message causes a nack, and it does not deliver what it has refused.
+//! The reason that a dead letter states is true, as far as clients can tell. A publish gets a nack
+//! only if one of its queues may refuse messages, and a refused message is not delivered.
 
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::Kind;
 use crate::simulation::ledger::{Ledger, Number, PublishStatus, Seen};
 
-/// Returns the kind of death, if the message is a dead letter.
+/// Checks a delivery. Returns the kind of death, if the message is a dead letter.
 pub(super) fn delivered(
     ledger: &Ledger,
     seen: &Seen<'_>,
 ) -> Result<Option<&'static str>, Violation> {
-    let Some(at) = seen.queue.origin else {
+    let Some(origin_index) = seen.queue.origin else {
         let is_refused =
             seen.published.status == PublishStatus::Refused && seen.published.queues.len() == 1;
         return if is_refused {
@@ -20,10 +20,12 @@ pub(super) fn delivered(
             Ok(None)
         };
     };
-    let origin = &ledger.layout.queues[at];
-    let own_ttl = seen.published.message.properties.expiration.as_ref();
-    let own_ttl = own_ttl.and_then(|text| std::str::from_utf8(text).ok()?.parse().ok());
-    let ttl = origin.ttl_ms.into_iter().chain(own_ttl).min();
+
+    let origin = &ledger.layout.queues[origin_index];
+    let message_ttl = seen.published.message.properties.expiration.as_ref();
+    let message_ttl = message_ttl.and_then(|text| std::str::from_utf8(text).ok()?.parse().ok());
+    let ttl = origin.ttl_ms.into_iter().chain(message_ttl).min();
+
     let reason = seen
         .message
         .properties
@@ -33,7 +35,7 @@ pub(super) fn delivered(
     match reason {
         Some("rejected")
             if ledger
-                .entry(at, seen.number)
+                .entry(origin_index, seen.number)
                 .is_some_and(|entry| entry.is_rejected) =>
         {
             Ok("dead: rejected")
@@ -55,9 +57,9 @@ pub(super) fn delivered(
 }
 
 pub(super) fn refused(ledger: &Ledger, number: Number) -> Checked {
-    let could_refuse = |at: &usize| {
-        let queue = &ledger.layout.queues[*at];
-        queue.may_refuse() && (queue.kind == Kind::Stream || ledger.entry(*at, number).is_none())
+    let could_refuse = |index: &usize| {
+        let queue = &ledger.layout.queues[*index];
+        queue.may_refuse() && (queue.kind == Kind::Stream || ledger.entry(*index, number).is_none())
     };
     match ledger.published[number.0].queues.iter().any(could_refuse) {
         true => Ok(()),

@@ -3,7 +3,8 @@
 
 use tabmq_sim::invariants::{Checked, Violation};
 
-/// `expected` is `None` while the last change has no reply.
+/// Checks whether a queue exists as expected. `expected` is `None` while the last declare or delete
+/// has no reply.
 pub(in crate::simulation) fn checked(queue: &str, expected: Option<bool>, exists: bool) -> Checked {
     if expected.is_none_or(|expected| expected == exists) {
         return Ok(());

@@ -9,8 +9,8 @@ use crate::simulation::ledger::{Ledger, Number};
 pub(super) fn confirmed(ledger: &Ledger, number: Number) -> Checked {
     let published = &ledger.published[number.0];
     // A stream is a topic of its own, which any server may write.
-    let is_journalled = |at: &usize| {
-        ledger.layout.queues[*at].kind != Kind::Stream && ledger.is_durable(*at, number)
+    let is_journalled = |index: &usize| {
+        ledger.layout.queues[*index].kind != Kind::Stream && ledger.is_durable(*index, number)
     };
     let Some(server) = published
         .server
@@ -18,10 +18,11 @@ pub(super) fn confirmed(ledger: &Ledger, number: Number) -> Checked {
     else {
         return Ok(());
     };
+
     match ledger
         .ran_at
         .iter()
-        .find(|(later, at)| **later > server && **at < published.at)
+        .find(|(later, ran_at)| **later > server && **ran_at < published.at)
     {
         Some((later, _)) => {
             let what = format!(

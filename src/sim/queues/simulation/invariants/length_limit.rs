@@ -1,5 +1,5 @@
-//! A queue has no more ready messages than its limit. As in RabbitMQ, requeued ones may come on
-//! top. Clients can't tell those apart in a count, so this looks into the server.
+//! A queue has no more ready messages than its limit. As in RabbitMQ, requeued messages may exceed
+//! the limit. The count that clients see includes those, so this check reads the server's state.
 
 use tabmq_queues::Queues;
 use tabmq_sim::invariants::{Checked, Violation};
@@ -11,13 +11,13 @@ pub(in crate::simulation) fn check(layout: &Layout, queues: &Queues) -> Checked 
         let Some((limit, _)) = queue.max_length else {
             continue;
         };
-        let new = queues
+        let never_delivered = queues
             .ready_messages("/", &queue.name)
             .filter(|message| !message.redelivered)
             .count();
-        if new as u64 > limit {
+        if never_delivered as u64 > limit {
             let what = format!(
-                "{} has {new} messages that were never delivered; its limit is {limit}",
+                "{} has {never_delivered} messages that were never delivered; its limit is {limit}",
                 queue.name
             );
             return Err(Violation {

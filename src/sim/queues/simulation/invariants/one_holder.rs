@@ -1,5 +1,5 @@
-//! A server lets one channel at a time hold a message of a queue. (A fenced server that does not
-//! know it yet has its own holders.)
+//! On each server, only one channel at a time holds a queue's message. A server that is fenced and
+//! does not know it yet may deliver the same message as its successor.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

@@ -1,8 +1,8 @@
 //! The messages of one sender and priority reach a channel in the order of their publishes.
 //!
-//! With other readers, that holds for messages that are not redelivered. A reader that is alone on
-//! a classic queue can tell more: the order survives closed channels and restarts, a requeued
-//! message gets its place back, and a higher priority goes first.
+//! If the queue has other readers, that holds only for messages that are not redelivered. For the
+//! only reader of a classic queue, more is checked: the order survives closed channels and
+//! restarts, a requeued message gets its position back, and a higher priority goes first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use tabmq_sim::invariants::{Checked, Violation};
 use crate::simulation::layout::Kind;
 use crate::simulation::ledger::{Ledger, Number, PublishStatus, Reader, Seen, Sender};
 
-/// By channel.
+/// What was delivered to each channel, by the channel's number.
 #[derive(Debug, Clone, Default)]
 pub(super) struct OrderHolds(BTreeMap<u64, Channel>);
 
@@ -19,11 +19,12 @@ pub(super) struct OrderHolds(BTreeMap<u64, Channel>);
 struct Channel {
     /// The deliveries, in order, with sender and rank.
     log: Vec<(Number, (Sender, u8))>,
-    known: BTreeSet<Number>,
+    ever_delivered: BTreeSet<Number>,
+    /// The last message that was checked, for each sender and rank.
     latest: BTreeMap<(Sender, u8), Number>,
     lowest_rank: Option<u8>,
-    /// Messages that were settled and have not come again, with the length of `log` when they were
-    /// known to be ready.
+    /// The messages that were settled and have not been delivered again. Once a message is known to
+    /// be requeued, it has the length of `log` at that time.
     returned: BTreeMap<Number, Option<usize>>,
 }
 
@@ -36,7 +37,7 @@ impl OrderHolds {
             .insert(number, None);
     }
 
-    /// The server has handled the requeue, and the deliveries from before it have arrived.
+    /// Notes that the server has handled a requeue, and that all earlier deliveries have arrived.
     pub(super) fn requeued(&mut self, reader: &Reader, number: Number) {
         let channel = self.0.entry(reader.channel).or_default();
         channel
@@ -56,10 +57,13 @@ impl OrderHolds {
         if queue.origin.is_some() || published.delay_ms > 0 {
             return Ok(());
         }
+
         let is_strict = reader.is_alone && matches!(queue.kind, Kind::Classic | Kind::Transient);
         let channel = self.0.entry(reader.channel).or_default();
         let rank = queue.rank(published.message.properties.priority);
         let class = (published.sender, rank);
+
+        // A requeued message must come before the later messages of its sender and rank.
         if let Some(since) = channel
             .returned
             .remove(&number)
@@ -73,8 +77,9 @@ impl OrderHolds {
                 "{seen} after {later}, which it had before it when it was requeued"
             ));
         }
+
         channel.log.push((number, class));
-        if channel.known.insert(number) && (is_strict || !seen.redelivered) {
+        if channel.ever_delivered.insert(number) && (is_strict || !seen.redelivered) {
             if let Some(later) = channel
                 .latest
                 .insert(class, number)
@@ -82,10 +87,11 @@ impl OrderHolds {
             {
                 return violation(format!("{seen} after {later}"));
             }
+
             let was_waiting =
                 matches!(published.status, PublishStatus::Confirmed(at) if at < reader.opened_at);
-            // On a full disk, a transient message can stand behind one of its priority that is not
-            // stored. Lower ones go on.
+            // On a full disk, a transient message can be stuck behind a message of its priority
+            // that is not stored yet, while lower priorities are still delivered.
             let may_be_held_up = published.message.properties.delivery_mode != Some(2)
                 && ledger.blocked.contains(&reader.server);
             if is_strict
@@ -96,6 +102,7 @@ impl OrderHolds {
                 return violation(format!("{seen} after a message of a lower priority"));
             }
         }
+
         channel.lowest_rank = Some(channel.lowest_rank.map_or(rank, |lowest| lowest.min(rank)));
         Ok(())
     }

@@ -1,5 +1,5 @@
-//! A consumer never has more unacknowledged messages than its prefetch. It counts an ack when it
-//! sends it, which is before the server does.
+//! A consumer never has more unacknowledged messages than its prefetch. The consumer counts an ack
+//! when it sends it, so its count is never above the server's.
 
 use tabmq_sim::invariants::{Checked, Violation};
 

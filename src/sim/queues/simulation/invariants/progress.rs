@@ -1,6 +1,6 @@
-//! After the last fault one server runs, commits what it has, and lets consumers empty each queue.
-//! The functions here return what is still missing; `run` sets the virtual time within which
-//! nothing may be missing.
+//! After the last fault, one server runs, commits what it has, and lets consumers empty each queue.
+//! Each function here fails with a description of what has not happened yet. `run` sets the
+//! deadline, in virtual time.
 
 use tabmq_queue_server::State;
 use tabmq_queues::Queues;
@@ -18,6 +18,7 @@ pub(in crate::simulation) fn settled(host: &Host) -> Result<&Queues, String> {
     if let Some(offset) = queues.wanted_offset() {
         return Err(format!("the server reads the journal at {offset}"));
     }
+
     let delayed: u64 = [DELAYED, SCHEDULER]
         .iter()
         .filter_map(|name| Some(queues.exchange("/", name)?.delayed))
@@ -63,21 +64,29 @@ pub(in crate::simulation) fn drained(host: &Host, ledger: &Ledger) -> Result<(),
             ));
         }
     }
+
     let confirmed = ledger
         .published
         .iter()
         .enumerate()
-        .filter(|(_, one)| matches!(one.status, PublishStatus::Confirmed(_)));
-    let mut owed =
-        confirmed.flat_map(|(at, one)| one.queues.iter().map(move |queue| (*queue, Number(at))));
-    let is_topic = |at: usize| planned[at].kind == Kind::Stream || planned[at].has_source;
-    match owed.find(|&(at, number)| {
-        is_topic(at)
+        .filter(|(_, published)| matches!(published.status, PublishStatus::Confirmed(_)));
+    let mut expected = confirmed.flat_map(|(index, published)| {
+        published
+            .queues
+            .iter()
+            .map(move |queue| (*queue, Number(index)))
+    });
+    let is_topic = |index: usize| planned[index].kind == Kind::Stream || planned[index].has_source;
+    match expected.find(|&(index, number)| {
+        is_topic(index)
             && ledger
-                .entry(at, number)
+                .entry(index, number)
                 .is_none_or(|entry| !entry.is_acked && !entry.is_rejected)
     }) {
-        Some((at, number)) => Err(format!("{} has not delivered {number}", planned[at].name)),
+        Some((index, number)) => Err(format!(
+            "{} has not delivered {number}",
+            planned[index].name
+        )),
         None => Ok(()),
     }
 }

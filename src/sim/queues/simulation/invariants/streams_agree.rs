@@ -7,13 +7,13 @@ use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::ledger::{Number, Seen};
 
-/// Of the one stream of a run.
+/// What readers have received from a run's only stream.
 #[derive(Debug, Clone, Default)]
 pub(super) struct StreamsAgree {
     numbers: BTreeMap<i64, Number>,
     offsets: BTreeMap<Number, i64>,
-    /// By channel.
-    latest: BTreeMap<u64, i64>,
+    /// The last offset that each channel has received.
+    last_offset: BTreeMap<u64, i64>,
 }
 
 impl StreamsAgree {
@@ -29,16 +29,18 @@ impl StreamsAgree {
         else {
             return violation(format!("{seen} without an offset"));
         };
+
         let number = *self.numbers.entry(offset).or_insert(seen.number);
-        let known = *self.offsets.entry(seen.number).or_insert(offset);
-        if (number, known) != (seen.number, offset) {
+        let known_offset = *self.offsets.entry(seen.number).or_insert(offset);
+        if (number, known_offset) != (seen.number, offset) {
             return violation(format!(
-                "{seen} at {offset}, but {number} is there, and it is at {known}"
+                "{seen} at {offset}, but {number} is there, and it is at {known_offset}"
             ));
         }
-        match self.latest.insert(seen.reader.channel, offset) {
-            Some(latest) if latest >= offset => {
-                violation(format!("{seen} at {offset}, after {latest}"))
+
+        match self.last_offset.insert(seen.reader.channel, offset) {
+            Some(last_offset) if last_offset >= offset => {
+                violation(format!("{seen} at {offset}, after {last_offset}"))
             }
             _ => Ok(()),
         }

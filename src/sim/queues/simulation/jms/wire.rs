@@ -1,5 +1,5 @@
-//! What a client speaks. One of AMQP 1.0 takes and gives STOMP's frames too, so that both have one
-//! script and one ledger.
+//! The protocol of a JMS client: STOMP or AMQP 1.0. The AMQP 1.0 client is translated from and to
+//! STOMP's frames, so that both share one script and one ledger.
 
 use std::collections::VecDeque;
 
@@ -47,19 +47,21 @@ impl Wire {
     }
 }
 
-/// A producer, or a consumer of a queue, in ActiveMQ's dialect. It has no transactions or
-/// schedules, and no receipt for an ack.
+/// An AMQP 1.0 producer or queue consumer in ActiveMQ's dialect, driven by STOMP frames. It
+/// supports no transactions, scheduled messages or receipts for acks.
 pub(super) struct Translator {
     client: Amqp1Client,
     delivery_count: u32,
     /// The delivery count at which the link's credit ends.
-    limit: u32,
-    /// The credit for what a consumer has settled since its last bytes, and for what these have
-    /// settled. It gives that a step later.
-    earned: u32,
-    due: u32,
+    credit_limit: u32,
+    /// One credit for each message that the consumer has settled since the last `take_bytes`.
+    credit_earned: u32,
+    /// The credit that was earned before the last `take_bytes`. The next call grants it, so that
+    /// credit follows a step after the settlement.
+    credit_due: u32,
     /// The messages that wait for credit.
     unsent: VecDeque<Vec<u8>>,
+    /// The delivery ids of the sent messages that have no outcome yet.
     unsettled: VecDeque<u32>,
     is_producer: bool,
 }
@@ -75,9 +77,9 @@ impl Translator {
         Self {
             client,
             delivery_count,
-            limit: delivery_count,
-            earned: 0,
-            due: 0,
+            credit_limit: delivery_count,
+            credit_earned: 0,
+            credit_due: 0,
             unsent,
             unsettled,
             is_producer,
@@ -108,14 +110,20 @@ impl Translator {
                 );
                 let sequence = find("JMSXGroupSeq").map(|text| Value::Uint(number(text) as u32));
                 properties.set(property::GROUP_SEQUENCE, sequence.unwrap_or_default());
-                let own = vec![
+
+                let application_properties = vec![
                     (Value::string("number"), Value::Int(number(get("number")))),
                     (Value::string("colour"), Value::string(get("colour"))),
                 ];
+
                 let mut payload = Vec::new();
                 Value::composite(code::HEADER, vec![Value::Bool(true)]).write(&mut payload);
                 properties.into_value().write(&mut payload);
-                Value::described(code::APPLICATION_PROPERTIES, Value::Map(own)).write(&mut payload);
+                Value::described(
+                    code::APPLICATION_PROPERTIES,
+                    Value::Map(application_properties),
+                )
+                .write(&mut payload);
                 Value::described(code::DATA, Value::Binary(body.to_vec().into()))
                     .write(&mut payload);
                 self.unsent.push_back(payload);
@@ -125,7 +133,7 @@ impl Translator {
                     .map(|it| ("apache.org:selector-filter:string", Value::string(it)));
                 self.client
                     .attach_receiver(&address(), false, filter.as_slice());
-                self.allow(number(get("activemq.prefetchSize")) as u32);
+                self.grant_credit(number(get("activemq.prefetchSize")) as u32);
             }
             "ACK" | "NACK" => {
                 let id = number(get("id")) as u32;
@@ -136,9 +144,10 @@ impl Translator {
                 };
                 self.client
                     .settle(id, id, Value::composite(outcome, Vec::new()));
-                self.earned += 1;
+                self.credit_earned += 1;
                 if id.is_multiple_of(4) {
-                    // What the server then takes back must be neither lost nor doubled.
+                    // Sometimes withdraw all credit. The messages that the server then takes back
+                    // must be neither lost nor duplicated.
                     self.client
                         .flow(Some((self.delivery_count, 0)), false, false);
                 }
@@ -147,21 +156,25 @@ impl Translator {
         }
     }
 
-    fn allow(&mut self, more: u32) {
-        self.limit += more;
+    fn grant_credit(&mut self, more: u32) {
+        self.credit_limit += more;
         self.client.flow(
-            Some((self.delivery_count, self.limit - self.delivery_count)),
+            Some((self.delivery_count, self.credit_limit - self.delivery_count)),
             false,
             false,
         );
     }
 
     fn take_bytes(&mut self) -> Option<Bytes> {
-        let due = std::mem::replace(&mut self.due, std::mem::take(&mut self.earned));
-        if due > 0 {
-            self.allow(due);
+        let credit_due = std::mem::replace(
+            &mut self.credit_due,
+            std::mem::take(&mut self.credit_earned),
+        );
+        if credit_due > 0 {
+            self.grant_credit(credit_due);
         }
-        while (self.limit.wrapping_sub(self.delivery_count) as i32) > 0
+
+        while (self.credit_limit.wrapping_sub(self.delivery_count) as i32) > 0
             && let Some(payload) = self.unsent.pop_front()
         {
             self.unsettled
@@ -178,19 +191,19 @@ impl Translator {
             match incoming {
                 Incoming::Message(id, payload) => {
                     assert!(
-                        self.delivery_count < self.limit,
+                        self.delivery_count < self.credit_limit,
                         "a transfer is beyond the link's credit"
                     );
                     self.delivery_count += 1;
-                    frames.push(message(id, payload));
+                    frames.push(message_frame(id, payload));
                 }
-                Incoming::Frame(fields) => self.performative(&fields, &mut frames),
+                Incoming::Frame(fields) => self.on_performative(&fields, &mut frames),
             }
         }
         frames
     }
 
-    fn performative(&mut self, fields: &Fields, frames: &mut Vec<Frame>) {
+    fn on_performative(&mut self, fields: &Fields, frames: &mut Vec<Frame>) {
         let number = |index| fields.number(index).expect("a field is a number");
         let outcome = || {
             Fields::of(fields.get(4).clone())
@@ -202,6 +215,7 @@ impl Translator {
             command: command.into(),
             ..Frame::default()
         };
+
         match fields.code {
             code::SASL_MECHANISMS | code::SASL_OUTCOME | code::OPEN => {}
             code::BEGIN => frames.push(frame("CONNECTED")),
@@ -209,7 +223,7 @@ impl Translator {
             code::FLOW => {
                 if let (true, Some(count), Some(credit)) = (self.is_producer, number(5), number(6))
                 {
-                    self.limit = count.wrapping_add(credit);
+                    self.credit_limit = count.wrapping_add(credit);
                 }
             }
             code::DISPOSITION if outcome() == Some(code::ACCEPTED) => {
@@ -232,7 +246,7 @@ impl Translator {
     }
 }
 
-fn message(id: u32, payload: Bytes) -> Frame {
+fn message_frame(id: u32, payload: Bytes) -> Frame {
     let sections = Sections::read(payload).expect("a message is valid");
     let message_id = sections
         .properties
