@@ -14,7 +14,7 @@ export const DEFAULT_RABBITMQ_SERIES = '4.2'
 export const DEFAULT_KAFKA_SERIES = '4.4'
 
 /**
- * A fraction is no version, because 4.0 and 4 are the same number.
+ * A version as text. A number with a fraction is refused, because 4.0 and 4 are the same number.
  * @param {unknown} version
  */
 const textOf = (version) => (typeof version === 'string' || Number.isInteger(version) ? String(version) : '')

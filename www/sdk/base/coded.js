@@ -33,12 +33,12 @@ export function codedOf(reason) {
 }
 
 /**
- * The two fields of an event that say why. Both are there, so that they replace earlier ones.
+ * The two fields of an event that say why. Both are present even without a reason, so that they replace earlier ones.
  * @param {unknown} why
  */
 export function because(why) {
-  const found = why === undefined ? undefined : codedOf(why)
-  return { reason: found?.text, coded: found }
+  const reason = why === undefined ? undefined : codedOf(why)
+  return { reason: reason?.text, coded: reason }
 }
 
 /**

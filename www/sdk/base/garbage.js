@@ -2,10 +2,11 @@
 // them in each worker. Detaching a buffer does not free it. But a buffer that is never touched counts towards that
 // limit, and takes no memory.
 
-/** A collection is brought about after this many bytes of garbage, */
+/** A collection is triggered after this many bytes of garbage. */
 const GARBAGE_BYTES = 8 << 20
-/** and this many ms after the last one at the earliest, which limits the time that they take. */
+/** The shortest pause between two collections, in ms. It limits the time that they take. */
 const PAUSE_MS = 200
+/** The size of the untouched buffer that makes Chromium collect. */
 const LIMIT_BYTES = 64 << 20
 
 export const isChromium = /Chrome\//.test(globalThis.navigator?.userAgent ?? '')
@@ -25,6 +26,6 @@ export function countGarbage(bytes) {
     // With `new`, a bundler might remove it as unused.
     Reflect.construct(ArrayBuffer, [LIMIT_BYTES])
   } catch {
-    // No addresses are left, and the browser has collected in search of some.
+    // The address space is used up. The browser has then collected garbage anyway, to find some.
   }
 }

@@ -1,5 +1,6 @@
-// Who needs the queue server's recording of recent traffic: tabmq's page, the devtools and `cluster.ui()`. They are
-// bundled separately and may come before the queues are open, so they are counted on the signal that they all share.
+// Counts the users of the queue server's recording of recent traffic: tabmq's page, the devtools and `cluster.ui()`.
+// They are bundled separately and may start before the queues are open, so the count is kept on the one object that
+// they all share, the cluster's `closed` signal.
 
 const RECORDERS = Symbol.for('tabmq.trafficRecorders')
 

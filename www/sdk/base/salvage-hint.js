@@ -12,8 +12,8 @@ const OTHER_CAUSES = [
   'unknownConfig',
   'wasmRefused',
 ]
-/** The same for failures without a code. */
-const OTHER_WORDS =
+/** Matches the messages of such failures that have no code. */
+const OTHER_MESSAGES =
   /newer version|Unknown config|Invalid value|\.wasm\b|Web Workers|Content.Security.Policy|can't be used: E(NOTDIR|EXIST|NOENT)|may have the file open|it has (?!broker-\d).*, but no /
 
 /**
@@ -23,7 +23,7 @@ const OTHER_WORDS =
  * @param {{ name: string, dataDir?: string }} cluster
  */
 export function pointToSalvage(error, { name, dataDir }) {
-  if (error?.name !== 'TabmqStartError' || OTHER_WORDS.test(error.message)) return
+  if (error?.name !== 'TabmqStartError' || OTHER_MESSAGES.test(error.message)) return
   for (let why = error.coded; why; why = why.cause) if (OTHER_CAUSES.includes(why.code)) return
   const folder = dataDir && /[^\w./\\:-]/.test(dataDir) ? `"${dataDir}"` : dataDir
   const how = folder ? `run: npx tabmq salvage ${folder} salvaged.zip` : `call salvage({ name: '${name}' }).`

@@ -8,16 +8,16 @@ import { coded } from './coded.js'
  */
 export const MESSAGES_VERSION = 1
 
-/** The same for the messages between the queue server's host and its worker, and for `queueLink`. */
+/** Like `MESSAGES_VERSION`, for the messages between the queue server's host and its worker, and for `queueLink`. */
 export const QUEUES_VERSION = 3
 
 /**
- * As in src/queues/server/jobs/frame.rs. A queue server refuses the jobs of any other version, so tabs tell each other
- * theirs. Those of 0.5.0 and 0.6.0 tell none.
+ * The version of the jobs' protocol, as in src/queues/server/jobs/frame.rs. A queue server refuses the jobs of any
+ * other version, so tabs tell each other theirs. Tabs of tabmq 0.5.0 and 0.6.0 don't send one.
  */
 export const JOBS_VERSION = 3
 
-/** As in src/hosts/web/indexed_db/migrations.rs. */
+/** The version of a broker's IndexedDB database, as in src/hosts/web/indexed_db/migrations.rs. */
 export const DATABASE_VERSION = 9
 
 /** Tabs share a cluster only if this is equal: each must also be able to open the data when the owner ends. */

@@ -1,6 +1,6 @@
 // Recognises the fake clocks of Jest, Vitest, Sinon, node:test and Playwright, and finds the real ones behind them.
 
-/** What their fakes and spies of `Date` and `Date.now` are marked with. */
+/** The properties with which these libraries mark their fakes and spies of `Date` and `Date.now`. */
 const MARKS = ['isFake', 'isMock', 'mock', 'isSinonProxy']
 /** A date that differs by more than this was moved, and not just read at another moment. In ms. */
 const DATE_TOLERANCE_MS = 60_000

@@ -5,7 +5,7 @@ import { within } from '../platform/index.js'
 import { askUntil } from '../kafka/index.js'
 
 const PAUSE_MS = 1
-/** A worker that ends meanwhile never answers. */
+/** The wait for an answer is limited, because a worker that ends meanwhile never answers. */
 const ANSWER_WAIT_MS = 1000
 
 /**
@@ -15,7 +15,7 @@ const ANSWER_WAIT_MS = 1000
  */
 export async function resetCredentials(workers, ids) {
   const waits = ids.map(async (id) => {
-    const isDone = await askUntil(async () => !workers.isUp(id) || (await isReset(workers.running(id))), PAUSE_MS)
+    const isDone = await askUntil(async () => !workers.isUp(id) || (await requestReset(workers.running(id))), PAUSE_MS)
     const what = 'reset its credentials'
     if (!isDone) throw new KafkaJSTimeout(coded('unanswered', `Broker {id} has not ${what} in time`, { id }))
   })
@@ -26,7 +26,7 @@ export async function resetCredentials(workers, ids) {
  * @param {import('./workers.js').BrokerWorker} worker
  * @returns {Promise<boolean>}
  */
-function isReset(worker) {
+function requestReset(worker) {
   const { port1, port2 } = new MessageChannel()
   const answer = new Promise((resolve) => (port1.onmessage = ({ data }) => resolve(data)))
   worker.postMessage({ type: 'resetCredentials' }, [port2])

@@ -6,7 +6,7 @@ import { ConfigResourceTypes } from '../base/index.js'
 /** Kafka's number for subscriptions to clients' metrics. */
 const CLIENT_METRICS = 16
 
-/** Of topics, and of brokers. */
+/** The configs of topics and of brokers that have no effect. */
 const NAMES = new Set(
   `compression.gzip.level compression.lz4.level compression.zstd.level file.delete.delay.ms
 follower.replication.throttled.rate follower.replication.throttled.replicas index.interval.bytes
@@ -24,7 +24,7 @@ const isIgnored = ([type, name]) =>
 /** Warns once about each name, for one cluster. */
 export class IgnoredConfigs {
   /** @type {Set<string>} */
-  #known = new Set()
+  #warned = new Set()
 
   /** @param {Record<string, string>} config with which the brokers start */
   checkStatic(config) {
@@ -48,8 +48,8 @@ export class IgnoredConfigs {
    * @param {string[]} names
    */
   #warn(kind, names) {
-    const added = [...new Set(names)].filter((name) => !this.#known.has(name))
-    for (const name of added) this.#known.add(name)
+    const added = [...new Set(names)].filter((name) => !this.#warned.has(name))
+    for (const name of added) this.#warned.add(name)
     if (added.length > 0) console.warn(`tabmq: these ${kind} have no effect here: ${added.join(', ')}`)
   }
 }

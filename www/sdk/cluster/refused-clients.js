@@ -19,7 +19,7 @@ export function warnOfRefusedClients(feed, closed) {
     if (printed.has(reason) || printed.size >= WARNINGS_MAX) return
 
     printed.add(reason)
-    // A client's id must not control the terminal.
+    // Control characters are replaced, so that a client's id can't send escape sequences to the terminal.
     console.warn(`tabmq: closed a Kafka connection: ${reason.replace(/\p{Cc}/gu, '\ufffd')}.`)
   })
   closed.addEventListener('abort', unwatch)

@@ -9,10 +9,10 @@ export class ShrunkTopics {
    * The number of partitions that each deleted topic had.
    * @type {Map<string, number>}
    */
-  #before = new Map()
+  #partitionsBefore = new Map()
 
   /**
-   * Those of them that a broker has begun to create since the last reset.
+   * The deleted topics that a broker has begun to create since the last reset.
    * @type {Set<string>}
    */
   #created = new Set()
@@ -37,12 +37,12 @@ export class ShrunkTopics {
   /** @param {{ name: string, partitions: number }[]} topics */
   deleted(topics) {
     this.#created.clear()
-    for (const { name, partitions } of topics) this.#before.set(name, partitions)
+    for (const { name, partitions } of topics) this.#partitionsBefore.set(name, partitions)
   }
 
   /** @param {string[]} topics */
   autoCreating(topics) {
-    for (const topic of topics.filter((topic) => this.#before.has(topic))) {
+    for (const topic of topics.filter((topic) => this.#partitionsBefore.has(topic))) {
       this.#created.add(topic)
       this.#check(topic)
     }
@@ -50,7 +50,7 @@ export class ShrunkTopics {
 
   /** @param {string} topic */
   #check = (topic) => {
-    const before = this.#before.get(topic) ?? 0
+    const before = this.#partitionsBefore.get(topic) ?? 0
     const now = this.#model.topics.get(topic)?.length
     if (now === undefined || now >= before || this.#warned.has(topic)) return
 

@@ -1,4 +1,4 @@
-// A program seldom listens for events, and must not lose stored records without a word.
+// Warns in the console of damaged storage. Programs seldom listen for events, and must not lose records silently.
 
 const LOST = 'Unless another broker has them, these records are lost.'
 /** One damaged row or file may concern thousands of partitions. */

@@ -1,4 +1,4 @@
-// The records that a cluster has lost, as its catalog lists them, and the words for them.
+// The records that a cluster has lost, as its catalog lists them, and the sentences that report them.
 import { JOURNAL_TOPIC } from '../base/index.js'
 
 /** @typedef {import('../events.js').Loss} Loss */

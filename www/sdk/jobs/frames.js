@@ -12,13 +12,14 @@ const LENGTHS_BYTES = 8
  * @property {string} [name]
  * @property {string} [id]
  * @property {string[]} [ids]
- * @property {number} [tag]
- * @property {number} [added]
+ * @property {number} [tag] identifies a delivery to the server that has made it
+ * @property {number} [added] the job's number in the order of adding, which it keeps when it moves
  * @property {number} [state]
  * @property {number[]} [known]
  * @property {number} [count]
  * @property {number} [delay]
- * @property {string} [note]
+ * @property {string} [note] a text that depends on `op`: the client's name, a job's options or failure as JSON, its
+ *   progress, or why its result was dropped
  * @property {string} [contentType]
  * @property {string} [files]
  * @property {boolean} [hasPieces]
@@ -85,11 +86,11 @@ export function headOf(request, bodyBytes) {
 }
 
 /**
- * Cuts a stream of bytes into frames.
- * @param {(response: Response) => void} take
+ * Returns a function that cuts a stream of bytes into frames.
+ * @param {(response: Response) => void} onResponse
  * @returns {(chunk: ArrayBuffer) => void}
  */
-export function frameReader(take) {
+export function frameReader(onResponse) {
   /** @type {Uint8Array[]} */
   let chunks = []
   let size = 0
@@ -98,6 +99,7 @@ export function frameReader(take) {
     chunks.push(new Uint8Array(chunk))
     size += chunk.byteLength
     if (size < needed) return
+
     let rest = chunks.length > 1 ? new Uint8Array(size) : chunks[0]
     if (chunks.length > 1) chunks.reduce((at, part) => (rest.set(part, at), at + part.length), 0)
     while (rest.length >= (needed = LENGTHS_BYTES)) {
@@ -108,7 +110,7 @@ export function frameReader(take) {
       const response = JSON.parse(decoder.decode(rest.subarray(LENGTHS_BYTES, bodyAt)))
       if (response.type === 'job' || response.type === 'done') response.body = rest.subarray(bodyAt, needed)
       rest = rest.subarray(needed)
-      take(response)
+      onResponse(response)
     }
     ;[chunks, size] = [rest.length > 0 ? [rest] : [], rest.length]
   }

@@ -36,7 +36,7 @@ export function encodeResult(result) {
 }
 
 /**
- * @param {{ id: string, note: string, status: number | null, body: Uint8Array }} news
+ * @param {{ id: string, note: string, status: number | null, body: Uint8Array }} event
  * @returns {JobDone}
  */
 export function doneEvent({ id, note, status, body }) {

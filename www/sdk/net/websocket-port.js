@@ -4,7 +4,7 @@
 import { deserialize, serialize } from '@ungap/structured-clone'
 import { relay } from './tunnel.js'
 
-/** The most connections of one page at the same time. */
+/** How many connections one page may have at the same time. */
 const CONNECTIONS_MAX = 10000
 
 /** A stand-in for a MessagePort whose other end is across a WebSocket. */
@@ -28,23 +28,23 @@ export class WebSocketPort {
    * @param {any[]} [ports] one at most
    */
   postMessage(message, [port] = []) {
-    const { id, line } = port ? this.#tunnel.open() : {}
+    const { id, line: connection } = port ? this.#tunnel.open() : {}
     this.#tunnel.say({ id, message: serialize(message) })
-    if (line) relay(line, port)
+    if (connection) relay(connection, port)
   }
 
   /**
-   * Call this with what the other end's `postMessage` has said.
-   * @param {{ id?: number, message: any }} said
+   * Call this with what the other end's `postMessage` has sent.
+   * @param {{ id?: number, message: any }} received
    */
   handleMessage({ id, message }) {
     const ports = []
     if (id !== undefined) {
       if (this.#tunnel.size >= CONNECTIONS_MAX)
         return this.#tunnel.close(`a page can have ${CONNECTIONS_MAX} connections at most`)
-      const line = this.#tunnel.line(id)
+      const connection = this.#tunnel.line(id)
       const { port1, port2 } = new MessageChannel()
-      relay(line, port1)
+      relay(connection, port1)
       ports.push(port2)
     }
     this.onmessage?.({ data: deserialize(message), ports })

@@ -2,7 +2,7 @@
 import { compile } from './browser.js'
 
 /**
- * By URL; '' for the one in the package.
+ * The compiled modules by URL, with '' for the one in the package.
  * @type {Map<string, Promise<WebAssembly.Module>>}
  */
 const modules = new Map()

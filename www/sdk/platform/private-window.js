@@ -1,5 +1,5 @@
-// In a private window, Chromium's IndexedDB stores only a reference to a file on the disk. Nothing tells of such a
-// window, so this tries with a file of its own.
+// In a private window, Chromium's IndexedDB stores only a reference to a file on the disk. No API reveals such a
+// window, so this stores a test file, deletes the original, and tries to read the copy.
 import { within } from './waiting.js'
 
 const WAIT_MS = 5000

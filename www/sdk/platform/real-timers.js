@@ -3,7 +3,7 @@
 import { unfaked } from '../clocks/index.js'
 
 /**
- * Fake timers may be on when the package is loaded.
+ * The real global of this name, even if fake timers are already on when the package is loaded.
  * @template {keyof typeof globalThis} Name
  * @param {Name} name
  * @returns {(typeof globalThis)[Name]}

@@ -5,11 +5,11 @@ import { KafkaJSNonRetriableError, TabmqStartError, coded } from '../base/index.
 import { compile } from './browser.js'
 
 /**
- * By URL; '' for the one in the package.
+ * The compiled modules by URL, with '' for the one in the package.
  * @type {Map<string, Promise<WebAssembly.Module>>}
  */
 const compiled = new Map()
-let isThere = false
+let isLoaded = false
 /**
  * The absolute `wasmUrl` of each module that a program has given one for.
  * @type {WeakMap<WebAssembly.Module, string>}
@@ -55,7 +55,7 @@ export async function useModule(module) {
     )
   })
   useWallClock(realDate)
-  isThere = true
+  isLoaded = true
   return module
 }
 
@@ -71,6 +71,6 @@ function realDate() {
  * @param {string} name of the function
  */
 export function needsModule(name) {
-  if (isThere) return
+  if (isLoaded) return
   throw new KafkaJSNonRetriableError(`${name} needs the wasm module: open a cluster first (createCluster, or clientOf)`)
 }

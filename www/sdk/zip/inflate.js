@@ -5,7 +5,7 @@ import { Inflate, inflateSync } from 'fflate'
 const STEP_BYTES = 16 << 10
 /** Data up to this size is inflated in one go, which spares the buffers of a stream. */
 const SMALL_BYTES = 2 << 10
-/** One byte gives at most this many. */
+/** One byte of DEFLATE data inflates to at most this many bytes. */
 const RATIO_MAX = 1032
 /** A stored block comes out whole, and has at most 64 KiB. After more steps without output, the data has ended. */
 const SILENT_STEPS_MAX = 8
@@ -23,16 +23,16 @@ export function inflate(data, bytesMax) {
     return all.length > bytesMax ? null : all
   }
   let size = 0
-  let silent = 0
+  let stepsWithoutOutput = 0
   const stream = new Inflate((piece) => {
     if (size + piece.length <= bytesMax) out.set(piece, size)
     size += piece.length
-    silent = piece.length > 0 ? 0 : silent + 1
+    stepsWithoutOutput = piece.length > 0 ? 0 : stepsWithoutOutput + 1
   })
   for (let at = 0; at < data.length; at += STEP_BYTES) {
     stream.push(data.subarray(at, at + STEP_BYTES), at + STEP_BYTES >= data.length)
     if (size > bytesMax) return null
-    if (silent > SILENT_STEPS_MAX) throw new Error('the data goes on after its end')
+    if (stepsWithoutOutput > SILENT_STEPS_MAX) throw new Error('the data goes on after its end')
   }
   return out.subarray(0, size)
 }

@@ -3,7 +3,7 @@ import { isDenial } from '../../base/index.js'
 import { sleep } from '../../platform/index.js'
 import { Admin } from './admin.js'
 
-/** A broker that is down never answers. It gets the change before it leads again. */
+/** The wait is limited, because a broker that is down never answers. It gets the change before it leads again. */
 const WAIT_MS = 10000
 const PAUSE_MS = 10
 
@@ -36,9 +36,11 @@ export async function askAllUntil(admin, ask, areWanted) {
     return null
   }
   const hasEnded = await askUntil(async (deadline) => {
-    const each = (await admin.describeCluster()).brokers.map((broker) => Admin.ofBroker(admin, broker, deadline))
-    const answers = await Promise.all(each.map((one) => ask(one).catch(failed)))
-    for (const one of each) one.disconnect().catch(() => {})
+    const brokerAdmins = (await admin.describeCluster()).brokers.map((broker) =>
+      Admin.ofBroker(admin, broker, deadline),
+    )
+    const answers = await Promise.all(brokerAdmins.map((brokerAdmin) => ask(brokerAdmin).catch(failed)))
+    for (const brokerAdmin of brokerAdmins) brokerAdmin.disconnect().catch(() => {})
     return isDenied || areWanted(answers)
   }, PAUSE_MS)
   return hasEnded && !isDenied

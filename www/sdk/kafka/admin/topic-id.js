@@ -5,7 +5,7 @@ const NO_ID = '00000000-0000-0000-0000-000000000000'
 const warned = new WeakSet()
 
 /**
- * Rejects with UNKNOWN_TOPIC_OR_PARTITION.
+ * Resolves with a topic's id. Rejects with UNKNOWN_TOPIC_OR_PARTITION if there is no such topic.
  * @param {import('./admin.js').Admin} admin
  * @param {string} topic
  */

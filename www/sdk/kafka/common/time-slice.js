@@ -15,7 +15,7 @@ const SLICE_MS = 12
 let began = null
 
 /**
- * Those that wait for a slice, in order. Each gets a task of its own.
+ * The callers that wait for a slice, in order. Each gets a task of its own.
  * @type {(() => void)[]}
  */
 const waiting = []

@@ -21,7 +21,7 @@ export function decoded(decode, { topic, partition }, message) {
   try {
     return { ...message, value: decode === 'json' ? message.value.json() : decode(message.value, message) }
   } catch (error) {
-    const words = `Can't decode the record at offset ${message.offset} of ${topic}-${partition}`
-    throw new RejectError(`${words}: ${messageOf(error)}`, { cause: error })
+    const problem = `Can't decode the record at offset ${message.offset} of ${topic}-${partition}`
+    throw new RejectError(`${problem}: ${messageOf(error)}`, { cause: error })
   }
 }

@@ -8,7 +8,7 @@ const REBALANCING = new Set(['PreparingRebalance', 'Assigning', 'Reconciling'])
  * in the same tab report that (handover.js). So until the group is stable, the listener is called again after each of
  * these pauses, in ms. After the last one, consumers wait for their next heartbeat.
  */
-const AGAIN_MS = [50, 100, 200, 400, 800, 1600]
+const REPEAT_PAUSES_MS = [50, 100, 200, 400, 800, 1600]
 
 /**
  * Calls `listener` with a group whenever its members should send a heartbeat. Returns a function that ends this.
@@ -20,15 +20,15 @@ export function watchRebalances(feed, listener) {
   const timers = new Map()
   /**
    * @param {string} group
-   * @param {number} turn
+   * @param {number} round
    */
-  const again = (group, turn) => {
-    if (turn === AGAIN_MS.length) return timers.delete(group)
-    const tell = () => {
+  const scheduleRepeat = (group, round) => {
+    if (round === REPEAT_PAUSES_MS.length) return timers.delete(group)
+    const notify = () => {
       listener(group)
-      again(group, turn + 1)
+      scheduleRepeat(group, round + 1)
     }
-    timers.set(group, setTimeout(tell, AGAIN_MS[turn]))
+    timers.set(group, setTimeout(notify, REPEAT_PAUSES_MS[round]))
   }
   const unwatch = feed.watch((event) => {
     if (event.type !== 'groupState') return
@@ -36,7 +36,7 @@ export function watchRebalances(feed, listener) {
     timers.delete(event.group)
     if (!REBALANCING.has(event.state)) return
     listener(event.group)
-    if (event.state !== 'PreparingRebalance') again(event.group, 0)
+    if (event.state !== 'PreparingRebalance') scheduleRepeat(event.group, 0)
   })
   return () => {
     unwatch()

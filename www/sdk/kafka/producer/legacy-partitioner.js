@@ -24,7 +24,7 @@ function hashOf(key) {
 const utf8 = new TextEncoder()
 
 /**
- * Without a key: partitions that have a leader, in turn.
+ * Hashes a record's key. Records without a key go to the partitions that have a leader, in turn.
  * @type {import('../../index.js').CreatePartitioner}
  */
 export function LegacyPartitioner() {
@@ -33,10 +33,10 @@ export function LegacyPartitioner() {
   return ({ topic, partitionMetadata, message: { key } }) => {
     if (key !== null && key !== undefined)
       return (hashOf(typeof key === 'string' ? utf8.encode(key) : key) & 0x7fffffff) % partitionMetadata.length
-    const led = partitionMetadata.filter(({ leader }) => leader >= 0)
-    const among = led.length > 0 ? led : partitionMetadata
-    const turn = turns.get(topic) ?? Math.floor(Math.random() * among.length)
+    const withLeader = partitionMetadata.filter(({ leader }) => leader >= 0)
+    const candidates = withLeader.length > 0 ? withLeader : partitionMetadata
+    const turn = turns.get(topic) ?? Math.floor(Math.random() * candidates.length)
     turns.set(topic, turn + 1)
-    return among[turn % among.length].partitionId
+    return candidates[turn % candidates.length].partitionId
   }
 }

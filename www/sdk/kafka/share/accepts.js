@@ -26,7 +26,7 @@ export class AcceptBatcher {
       this.#passedAt = now
       this.#pass()
     } else {
-      // The next handler may take long.
+      // A timer passes these deliveries on, in case the next handler takes long.
       this.#timer ??= setTimeout(() => this.flush())
     }
   }
