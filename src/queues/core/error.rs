@@ -1,6 +1,6 @@
 //! Why a call on the queues was refused.
 
-/// The kind of a refusal. Each protocol maps it to its own codes; AMQP's stand here.
+/// The kind of a refusal. Each protocol maps it to its own codes. The numbers below are AMQP's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ErrorKind {
     /// 403: the user may not do this, or the name is reserved.

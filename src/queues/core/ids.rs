@@ -6,7 +6,8 @@ use serde::Serialize;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct ConnectionId(pub u64);
 
-/// What holds consumers and unacknowledged messages, and gets outputs in order: a channel of AMQP.
+/// A session, like an AMQP channel: it holds consumers and unacknowledged messages, and gets
+/// outputs in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SessionId {
     /// The connection that it is part of.

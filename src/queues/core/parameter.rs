@@ -13,8 +13,8 @@ pub(crate) type ParameterKey = [Name; 3];
 pub struct Author<'a> {
     /// `None` for a caller to whom no permissions apply.
     pub user: Option<&'a str>,
-    /// The server's AMQP ports. A shovel's URI with a loopback address and one of them, 5672 or
-    /// 5671 means this server.
+    /// The server's AMQP ports. A shovel's URI names this server if it has a loopback address, and
+    /// one of these ports, 5672 or 5671.
     pub amqp_ports: &'a [u16],
 }
 

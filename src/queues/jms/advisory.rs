@@ -8,11 +8,11 @@ use crate::JmsMessage;
 /// What an advisory is about. OpenWire sends it as the message's structure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Advice {
-    /// What was made or deleted; or what the consumer reads.
+    /// The destination that was created or deleted, or that the consumer reads.
     pub destination: Address,
     /// The number of a consumer that has begun or ended.
     pub consumer: Option<i64>,
-    /// False for an end.
+    /// False if the destination was deleted, or the consumer has ended.
     pub is_added: bool,
 }
 
@@ -90,7 +90,7 @@ impl Advisory {
             Notice::Expired(destination, id) => ("Expired", destination, id),
             Notice::DeadLettered(destination, id) => ("MessageDLQd", destination, id),
         };
-        // ActiveMQ spells them so.
+        // The misspelled names are ActiveMQ's.
         let id = id.clone().map(|id| ("orignalMessageId", Value::Text(id)));
         let properties = id
             .into_iter()

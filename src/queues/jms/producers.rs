@@ -1,11 +1,11 @@
-//! The last message of each producer that may reconnect, so that a send that it repeats is dropped.
-//! Only memory has this.
+//! Remembers the last message of each producer that may reconnect, so that a send that it repeats
+//! is dropped. This state is only in memory.
 
 use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 use tabmq_queues::ConnectionId;
 
-/// With more producers, the half that has sent longest ago is forgotten.
+/// Beyond this many producers, the least recently active half is forgotten.
 const PRODUCERS_MAX: u64 = 10_000;
 
 /// The last send of one producer.
@@ -13,7 +13,7 @@ const PRODUCERS_MAX: u64 = 10_000;
 struct LastSend {
     sequence: i64,
     connection: ConnectionId,
-    /// The number of all sends then.
+    /// The value of `Producers::sends` at that send.
     sent_at: u64,
 }
 
@@ -25,7 +25,7 @@ pub(crate) struct Producers {
 }
 
 impl Producers {
-    /// False if another connection has sent this message.
+    /// Records a send. False if it is a duplicate of one from another connection.
     pub fn admit(&mut self, producer: &[u8], sequence: i64, connection: ConnectionId) -> bool {
         self.sends += 1;
         let new = LastSend {
@@ -40,6 +40,7 @@ impl Producers {
             Some(last) => *last = new,
             None => drop(self.last.insert(Bytes::copy_from_slice(producer), new)),
         }
+
         if self.last.len() as u64 > PRODUCERS_MAX {
             let mut times = Vec::from_iter(self.last.values().map(|last| last.sent_at));
             times.sort_unstable();

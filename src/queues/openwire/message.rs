@@ -13,7 +13,7 @@ use crate::codec::{Broken, Reader, Writer};
 use crate::ids::{self, Id, MessageId};
 use crate::{properties, text, types};
 
-/// What a client counts for a message beside its content and its properties.
+/// The bytes that a client counts for a message in addition to its content and its properties.
 const OVERHEAD_BYTES: usize = 1024;
 
 /// A decoded message command, as a client has sent it.
@@ -36,6 +36,7 @@ pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<MessageCommand, Broken
     from.skip("o")?;
     let group = from.string()?;
     let group_sequence = from.int()?;
+
     let mut message = JmsMessage {
         id: id.text.clone(),
         original_destination,
@@ -48,11 +49,13 @@ pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<MessageCommand, Broken
         kind: from.string()?,
         ..JmsMessage::default()
     };
+
     let content = from.bytes()?;
     let encoded = from.bytes()?.unwrap_or_default();
     from.skip("oo")?;
     let is_compressed = from.bool()?;
     let size = OVERHEAD_BYTES + content.as_ref().map_or(0, Bytes::len) + encoded.len();
+
     let complete = || {
         (message.body_kind, message.body) = read_body(kind, content, is_compressed)?;
         if encoded.len() > PROPERTY_BYTES_MAX {
@@ -95,8 +98,8 @@ fn read_body(
     is_compressed: bool,
 ) -> Result<(BodyKind, Bytes), Error> {
     let content = match content.filter(|content| !content.is_empty()) {
-        // These have their length before them. The client deflates its whole buffer, which is
-        // longer.
+        // A compressed BytesMessage begins with its length. That is needed because the client
+        // deflates its whole buffer, which is longer.
         Some(content) if is_compressed && kind == types::BYTES_MESSAGE => {
             let (length, deflated) = content.split_first_chunk().ok_or_else(damaged)?;
             Some(inflate(deflated, u32::from_be_bytes(*length).into())?)
@@ -104,6 +107,7 @@ fn read_body(
         Some(content) if is_compressed => Some(inflate(&content, u64::MAX)?),
         content => content,
     };
+
     let body_kind = match kind {
         types::TEXT_MESSAGE => {
             let Some(content) = content.filter(|content| content[..] != (-1_i32).to_be_bytes())
@@ -126,7 +130,7 @@ fn read_body(
 }
 
 fn inflate(deflated: &[u8], length: u64) -> Result<Bytes, Error> {
-    // A text's length stands before it.
+    // Allow 4 more bytes, because a text is preceded by its length.
     let mut content = Vec::new();
     let most = BODY_BYTES_MAX + 4;
     match ZlibDecoder::new(deflated)
@@ -187,6 +191,7 @@ fn write_message(to: &mut Writer, dispatch: Dispatch) {
         .properties
         .remove(fields::GROUP_SEQUENCE)
         .and_then(|it| it.to_string().parse().ok());
+
     to.object(match message.body_kind {
         BodyKind::None => types::MESSAGE,
         BodyKind::Text | BodyKind::NoText => types::TEXT_MESSAGE,
@@ -208,6 +213,7 @@ fn write_message(to: &mut Writer, dispatch: Dispatch) {
         .byte(message.priority);
     ids::write_destination(to, message.reply_to.as_slice());
     to.long(message.timestamp).string(message.kind.as_deref());
+
     match message.body_kind {
         BodyKind::Text => to
             .byte(true)
@@ -228,7 +234,7 @@ fn write_message(to: &mut Writer, dispatch: Dispatch) {
         .byte(is_first_of_group);
 }
 
-/// The structure of an advisory: the command that has caused it.
+/// Writes an advisory's data structure, which is the command that has caused it.
 fn write_advice(to: &mut Writer, advice: Option<Advice>) {
     let Some(Advice {
         destination,

@@ -21,7 +21,7 @@ const OFFER_BYTES_MAX: usize = 64 << 10;
 pub(crate) struct Reply {
     /// The command's id, if it has asked for a response.
     command: Option<i32>,
-    /// A producer with a window, and the bytes that it may send again.
+    /// A producer with a window, and the bytes to return to that window.
     pub window: Option<(Id, usize)>,
     pub closes: bool,
     /// True if the error is a refused login.

@@ -43,7 +43,7 @@ impl Version {
 pub struct Frame {
     /// Such as `SEND`.
     pub command: Bytes,
-    /// Without their escapes. Of those with the same name, only the first.
+    /// The unescaped headers. Of several with the same name, only the first is kept.
     pub headers: Vec<(Bytes, Bytes)>,
     /// Its body.
     pub body: Bytes,
@@ -60,7 +60,7 @@ impl Frame {
             .map(|(_, value)| value)
     }
 
-    /// The same as text.
+    /// The value of a header, as text.
     pub fn text(&self, name: &str) -> Option<String> {
         self.header(name)
             .map(|value| String::from_utf8_lossy(value).into_owned())
@@ -150,8 +150,8 @@ impl Splitter {
             .count()
     }
 
-    /// The bytes of the head and of the whole frame with which `input` begins, if it is whole.
-    /// `input` must only grow until then.
+    /// The lengths of the head and of the whole frame at the start of `input`, once that frame is
+    /// complete. Until then, the caller may only append to `input`.
     pub fn measure(&mut self, input: &[u8]) -> Result<Option<(usize, usize)>, &'static str> {
         if self.head.is_none() {
             self.head = self.find_head(input)?;
@@ -159,6 +159,7 @@ impl Splitter {
         let Some((head, length)) = self.head else {
             return Ok(None);
         };
+
         let end = match length.map(|length| (head + length, input.get(head + length))) {
             Some((end, Some(0))) => Some(end),
             Some((_, Some(_))) => {
@@ -170,6 +171,7 @@ impl Splitter {
                 .position(|byte| *byte == 0)
                 .map(|at| self.scanned + at),
         };
+
         self.scanned = input.len();
         if end.unwrap_or(input.len()) - head > BODY_BYTES_MAX {
             return Err("The maximum data length was exceeded: 16 MiB");

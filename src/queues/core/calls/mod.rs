@@ -1,7 +1,8 @@
 //! The calls on `Queues`, by subject.
 //!
-//! A call checks all before it changes anything. It marks the queues that it concerns in the
-//! `WorkList`, and ends with `run`, which serves them: so no chain of dead letters recurses.
+//! A call makes all its checks before it changes anything. It marks the affected queues in the
+//! `WorkList`, and ends with `run`, which serves them in a loop. A chain of dead letters therefore
+//! needs no recursion.
 
 pub(crate) mod advance;
 mod at_least_once;

@@ -12,8 +12,8 @@ use backtrack::{Program, StepLimitReached};
 
 /// The most bytes of a compiled expression.
 const COMPILED_BYTES_MAX: usize = 1 << 20;
-/// The most steps for a list of names, in addition to `LIST_STEPS_PER_BYTE`, which usual
-/// expressions stay below.
+/// A list of names may take `LIST_STEPS` steps, plus `LIST_STEPS_PER_BYTE` for each of its bytes.
+/// Usual expressions need fewer steps than that per byte.
 const LIST_STEPS: usize = 5_000_000;
 const LIST_STEPS_PER_BYTE: usize = 32;
 
@@ -30,8 +30,8 @@ enum Matcher {
     /// For most expressions, also with lookaheads at the beginning, as in `^(?!amq\.)`. It takes
     /// linear time.
     Linear {
-        /// What each name that matches contains. Looking for it is much quicker than the
-        /// expression.
+        /// A substring of every name that matches. Searching for it is much quicker than running
+        /// the expression.
         literal: String,
         /// Each expression, and whether it must match or must not.
         parts: Vec<(Regex, bool)>,
@@ -53,7 +53,7 @@ impl Pattern {
                 has_given_up: Arc::default(),
             })
         };
-        // regex-lite would read a possessive quantifier as two.
+        // regex-lite would read a possessive quantifier as two, so try backtracking first.
         let is_possessive = ["*+", "++", "?+", "}+"]
             .iter()
             .any(|quantifier| text.contains(quantifier));
@@ -80,8 +80,8 @@ impl Pattern {
         self.search(name, &mut 0)
     }
 
-    /// `matches` for each name. `None` if they take too many steps together, which does not depend
-    /// on their order.
+    /// `matches` for each name. `None` if together they take too many steps. That outcome does not
+    /// depend on their order.
     pub fn matches_each(&self, names: &[&str]) -> Option<Vec<bool>> {
         let bytes: usize = names.iter().map(|name| name.len()).sum();
         let limit = bytes
@@ -162,7 +162,8 @@ fn literal(text: &str) -> String {
             '\\' if characters.next() == Some('.') => literal.push('.'),
             'a'..='z' | 'A'..='Z' | '0'..='9' | '-' | '_' | ':' | '/' => literal.push(character),
             _ => {
-                // A repetition may leave the last one out, also one that follows a `+` or flags.
+                // Drop the last character, which a quantifier may make optional, even one that
+                // comes after a `+` or after flags.
                 if !matches!(character, '$' | '.') {
                     literal.pop();
                 }

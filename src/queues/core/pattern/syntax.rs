@@ -1,7 +1,7 @@
-//! Parses the syntax of PCRE, without recursion, conditions, Unicode properties and verbs. Classes
-//! and case folding are ASCII's.
+//! Parses the syntax of PCRE, except recursion, conditions, Unicode properties and verbs. Classes
+//! and case folding cover only ASCII.
 
-/// The most groups within each other.
+/// The limit on the nesting of groups.
 const DEPTH_MAX: usize = 50;
 
 /// Ranges of code points.
@@ -72,6 +72,7 @@ struct Parser<'a> {
     is_quoting: bool,
     /// The name of each group; empty if it has none.
     groups: Vec<&'a str>,
+    /// The highest group number that a back reference names.
     groups_needed: usize,
 }
 
@@ -195,7 +196,7 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// A brace that begins no quantifier is a plain character.
+    /// Reads a quantifier, if one follows. A brace that begins none is a plain character.
     fn quantifier(&mut self) -> Option<(usize, Option<usize>)> {
         let before = self.rest;
         let mut read = || match self.next().ok()? {
@@ -220,7 +221,7 @@ impl<'a> Parser<'a> {
         quantifier
     }
 
-    /// `None` after flags.
+    /// Reads one atom. `None` for a group such as `(?i)`, which only sets flags.
     fn atom(&mut self, depth: usize) -> Parsed<Option<Node>> {
         if !self.is_quoting && self.quantifier().is_some() {
             return Err("nothing to repeat");
@@ -268,6 +269,7 @@ impl<'a> Parser<'a> {
                 Err("missing closing parenthesis")
             }
         };
+
         for (token, is_behind, is_wanted) in [
             ("?=", false, true),
             ("?!", false, false),
@@ -282,6 +284,7 @@ impl<'a> Parser<'a> {
                 }));
             }
         }
+
         let name = if self.take("?>") {
             return Ok(Some(Node::Atomic(body(self)?)));
         } else if self.take("?P=") {
@@ -299,11 +302,12 @@ impl<'a> Parser<'a> {
         } else {
             ""
         };
+
         self.groups.push(name);
         Ok(Some(Node::Capture(self.groups.len() - 1, body(self)?)))
     }
 
-    /// True if the flags begin a group.
+    /// Reads and applies flags. True if they begin a group, as in `(?i:`.
     fn read_flags(&mut self) -> Parsed<bool> {
         let mut is_on = true;
         loop {
@@ -336,11 +340,13 @@ impl<'a> Parser<'a> {
                 return Ok(Node::Anchor(anchor));
             }
         }
+
         for (token, end) in [("k<", '>'), ("k'", '\''), ("k{", '}'), ("g{", '}')] {
             if self.take(token) {
                 return self.reference(end);
             }
         }
+
         if self.take("g") || self.rest.starts_with(|it| matches!(it, '1'..='9')) {
             let number = self.digits(10, 2);
             return self.reference_to(number);
@@ -361,7 +367,7 @@ impl<'a> Parser<'a> {
             Err(_) => self
                 .groups
                 .iter()
-                .position(|own| *own == name && !name.is_empty()),
+                .position(|group_name| *group_name == name && !name.is_empty()),
         };
         let group = group.ok_or(NO_GROUP)?;
         self.groups_needed = self.groups_needed.max(group + 1);
@@ -466,6 +472,7 @@ fn named_class(name: &str, is_negated: bool) -> Parsed<Ranges> {
         "xdigit" => "09AFaf",
         _ => return Err("unknown POSIX class"),
     };
+
     let ranges = bounds
         .as_bytes()
         .chunks(2)
@@ -473,6 +480,7 @@ fn named_class(name: &str, is_negated: bool) -> Parsed<Ranges> {
     if !is_negated {
         return Ok(ranges.collect());
     }
+
     let mut gaps = Vec::new();
     let mut from = 0;
     for (low, high) in ranges {

@@ -40,8 +40,8 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`. `is_in_process`: the host reports the client's
-    /// end, so there are no heartbeats.
+    /// `name` looks like `127.0.0.1:50000 -> 127.0.0.1:61613`. With `is_in_process`, the host
+    /// reports when the client ends, so there are no heartbeats.
     pub fn new(now: Instant, id: ConnectionId, name: String, is_in_process: bool) -> Self {
         Self {
             id,
@@ -128,7 +128,8 @@ impl Connection {
             self.link.output.push(b'\n');
         }
         if self.link.is_closed() {
-            // A receipt would claim a commit that has not happened, but an error is still true.
+            // Draining has timed out. Send a pending error, but not a receipt, which would claim a
+            // commit that has not happened.
             let end = if let State::Connected(session) = &mut self.state {
                 session.end.take()
             } else {
@@ -142,8 +143,8 @@ impl Connection {
         }
     }
 
-    /// The socket is closed. What the client has sent still takes effect, also while blocked, since
-    /// it need not wait for answers.
+    /// Handles the socket's close. What the client has sent still takes effect, even while blocked,
+    /// because a client need not wait for answers.
     pub fn end(&mut self, queues: &mut Queues) {
         while let Ok(Some(frame)) = self.next_frame() {
             self.handle(frame, queues);
@@ -174,8 +175,8 @@ impl Connection {
         self.link.take_output(self.flow.now)
     }
 
-    /// The number of received bytes that were used since the last call. Those of an incomplete
-    /// frame count, which has its own limit.
+    /// The number of received bytes that were consumed since the last call. This includes those of
+    /// an incomplete frame, because a frame has its own size limit.
     pub fn take_read(&mut self) -> usize {
         self.flow.take_read()
     }
@@ -221,7 +222,7 @@ impl Connection {
         self.close_if_drained(queues);
     }
 
-    /// `None` also if the connection takes no more frames.
+    /// The next frame. `None` if it is incomplete, or the connection takes no more frames.
     fn next_frame(&mut self) -> Result<Option<Frame>, &'static str> {
         let version = match &self.state {
             State::Connecting(_) => Version::V1_2,
@@ -231,6 +232,7 @@ impl Connection {
         if let Some(frame) = self.stalled.take() {
             return Ok(Some(frame));
         }
+
         let input = &mut self.link.input;
         // RabbitMQ also skips zero bytes between frames.
         input.advance(
@@ -292,6 +294,7 @@ impl Connection {
             return;
         };
         let Some(end) = &session.end else { return };
+
         self.link.drain(self.flow.now);
         self.link.input.clear();
         self.stalled = None;
@@ -299,6 +302,7 @@ impl Connection {
         if session.pending_replies() > 0 {
             return;
         }
+
         let last = match end {
             End::Disconnect(id) => id.as_deref().map(receipt).unwrap_or_default(),
             End::Error(refusal) => refusal.to_bytes(),

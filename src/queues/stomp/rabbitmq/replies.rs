@@ -41,18 +41,18 @@ impl Replies {
         }
     }
 
-    /// The number of those that wait.
+    /// The number of replies that wait.
     pub fn count(&self) -> usize {
         self.ordered.len() + self.unconfirmed.len()
     }
 
-    /// Waits for the earlier deliveries and declarations.
+    /// Adds a reply that waits for the earlier deliveries and declarations.
     pub fn add(&mut self, reply: Reply, queues: &mut Queues) {
         self.ordered.push_back(reply);
         queues.barrier(self.session, false);
     }
 
-    /// Waits until the earlier messages and acks are committed too.
+    /// Adds a reply that also waits until the earlier messages and acks are committed.
     pub fn add_after_commit(&mut self, bytes: Vec<u8>, queues: &mut Queues) {
         self.ordered.push_back(Reply::Write(bytes));
         queues.barrier(self.session, true);
@@ -68,7 +68,7 @@ impl Replies {
         self.last_ticket + 1
     }
 
-    /// The queues have taken the publish with `next_ticket`.
+    /// Notes that the queues have taken the publish with `next_ticket`.
     pub fn expect_confirm(&mut self, receipt: Bytes) {
         self.last_ticket += 1;
         self.unconfirmed.insert(self.last_ticket, receipt);
