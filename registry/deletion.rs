@@ -1,4 +1,5 @@
-//! A version is live, then soft-deleted, when its id still resolves, and then permanently deleted.
+//! Deletes subjects and versions. A live version is first soft-deleted, after which its id still
+//! resolves, and can then be deleted permanently.
 
 use serde_json::json;
 
@@ -14,7 +15,7 @@ const PERMANENT_NEXT: &str =
 
 pub fn subject(state: &State, request: &Request, subject: &str) -> ApiResult {
     let permanent = request.flag("permanent");
-    let last = lookup::latest(state, subject, true)?.stored.version;
+    let last_version = lookup::latest(state, subject, true)?.stored.version;
     let versions: Vec<_> = state.versions(subject, permanent).collect();
     let records =
         match (permanent, state.latest(subject, false).is_some()) {
@@ -32,10 +33,11 @@ pub fn subject(state: &State, request: &Request, subject: &str) -> ApiResult {
                 with_settings_reset(
                     state,
                     subject,
-                    key.record(&json!({ "subject": subject, "version": last })),
+                    key.record(&json!({ "subject": subject, "version": last_version })),
                 )
             }
         };
+
     settings::check_writable(state, Some(subject))?;
     for version in &versions {
         check_unreferenced(state, version, permanent, Some(subject))?;
@@ -79,6 +81,7 @@ pub fn version(state: &State, request: &Request, subject: &str, number: &str) ->
             }
         }
     };
+
     settings::check_writable(state, Some(subject))?;
     check_unreferenced(state, version, permanent, None)?;
     Ok(Response::json(version.stored.version).storing(records))
@@ -91,7 +94,7 @@ fn tombstones(state: &State, versions: &[&Version]) -> Vec<Record> {
     state.id_mark().into_iter().chain(tombstones).collect()
 }
 
-/// A subject's settings go with its last live version.
+/// Adds the tombstones of a subject's settings to the deletion of its last live version.
 fn with_settings_reset(state: &State, subject: &str, deletion: Record) -> Vec<Record> {
     let resets =
         [settings::CONFIG, settings::MODE].map(|setting| setting.tombstones(state, Some(subject)));
@@ -101,8 +104,8 @@ fn with_settings_reset(state: &State, subject: &str, deletion: Record) -> Vec<Re
         .collect()
 }
 
-/// A soft-deleted schema still decodes records, so it keeps its references from being deleted
-/// permanently.
+/// Fails if another schema refers to this version. A soft-deleted schema still decodes records, so
+/// its references can't be deleted permanently. References from the subject `except` don't count.
 fn check_unreferenced(
     state: &State,
     version: &Version,

@@ -1,4 +1,4 @@
-//! The Lab as the page drives it, and every lesson.
+//! Tests the Lab through the calls that the page makes, and plays every lesson.
 
 #![cfg(not(target_arch = "wasm32"))]
 
@@ -247,7 +247,7 @@ fn the_only_member_of_a_group_commits_nothing_after_its_eviction() {
     assert_eq!(figure(&mut run, "lag"), figure(&mut run, "inLog"));
 }
 
-/// Runs about which the Lab once said something untrue.
+/// Regression cases: `found.json` has runs for which the Lab gave a wrong figure or cause.
 #[test]
 fn figures_and_causes_are_true_in_the_runs_that_once_showed_otherwise() {
     for case in serde_json::from_str::<Vec<Value>>(include_str!("found.json")).unwrap() {
@@ -300,7 +300,7 @@ fn a_reassignment_that_elects_an_empty_replica_is_called_unclean() {
 fn a_wrong_command_says_where_and_changes_nothing() {
     let mut run = played(&script(), 3000);
     let before = (sight(&mut run), ask(&mut run, "script", json!({})));
-    for (command, said) in [
+    for (command, expected) in [
         (json!({ "do": "crash", "broker": 1 }), "broker 1 is crashed"),
         (
             json!({ "do": "crash", "broker": 7 }),
@@ -337,7 +337,7 @@ fn a_wrong_command_says_where_and_changes_nothing() {
             .call(&json!({ "add": { "command": command } }))
             .unwrap_err()
             .to_string();
-        assert!(error.starts_with(said), "{error}");
+        assert!(error.starts_with(expected), "{error}");
         assert_eq!(
             (sight(&mut run), ask(&mut run, "script", json!({}))),
             before
@@ -451,7 +451,7 @@ fn the_scene_keeps_what_was_lost_and_marks_what_a_group_skipped_or_repeated() {
 #[test]
 fn a_wrong_lesson_says_where_and_what() {
     let lesson = with_checks("acks-1");
-    for (pointer, value, said) in [
+    for (pointer, value, expected) in [
         (
             "/version",
             json!(7),
@@ -516,11 +516,12 @@ fn a_wrong_lesson_says_where_and_what() {
         let error = Lesson::read(&wrong.to_string())
             .and_then(|lesson| lesson.confirm(&lesson.play()?))
             .unwrap_err();
-        assert!(error.to_string().starts_with(said), "{error}");
+        assert!(error.to_string().starts_with(expected), "{error}");
     }
 }
 
-/// With several seeds, because any change of the brokers has the effect of another seed.
+/// Each lesson is played with several seeds, because any change to the brokers has the same effect
+/// as another seed.
 #[test]
 fn every_lesson_comes_out_as_written_and_each_of_its_checks_can_fail() {
     let seeds = std::env::var("LESSON_SEEDS").map_or(2, |seeds| seeds.parse().unwrap());
@@ -538,7 +539,7 @@ fn every_lesson_comes_out_as_written_and_each_of_its_checks_can_fail() {
         for seed in 0..seeds {
             json["seed"] = seed.into();
             faults.extend(
-                judge(&json)
+                check_lesson(&json)
                     .err()
                     .map(|fault| format!("{id}, seed {seed}: {fault}")),
             );
@@ -547,7 +548,9 @@ fn every_lesson_comes_out_as_written_and_each_of_its_checks_can_fail() {
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
 
-fn judge(json: &Value) -> Result<(), Box<dyn std::error::Error>> {
+/// Plays a lesson. Fails if it does not come out as written, if all runs give the same answer, or
+/// if a goal is always met.
+fn check_lesson(json: &Value) -> Result<(), Box<dyn std::error::Error>> {
     let lesson = Lesson::read(&json.to_string())?;
     let outcomes = lesson.play()?;
     lesson.confirm(&outcomes)?;
@@ -557,13 +560,13 @@ fn judge(json: &Value) -> Result<(), Box<dyn std::error::Error>> {
     {
         return Err("the knob does not change the answer".into());
     }
-    let always = |goal: &usize| {
+    let is_always_met = |goal: &usize| {
         outcomes
             .iter()
             .flat_map(|outcome| &outcome.goals)
             .all(|met| met.contains(goal))
     };
-    let goal = (0..json["goals"].as_array().unwrap().len()).find(always);
+    let goal = (0..json["goals"].as_array().unwrap().len()).find(is_always_met);
     goal.map_or(Ok(()), |goal| {
         Err(format!("goal {goal} is met at every step of every run").into())
     })

@@ -1,6 +1,6 @@
-//! A new leader of a compacted log has it up to the last offset that was committed in earlier
-//! epochs. This is `leader_completeness` by offsets alone: each replica compacts at its own time,
-//! so their batches can't be compared.
+//! A new leader's compacted log reaches the last offset that was committed in earlier epochs. This
+//! is `leader_completeness` by offsets alone: each replica compacts at its own time, so their
+//! batches can't be compared.
 
 use std::collections::BTreeMap;
 
@@ -37,6 +37,7 @@ impl CompactedLogsComplete {
         if !elected || end >= committed {
             return Ok(());
         }
+
         let broker = view.broker;
         let name = view.name();
         let what = format!(

@@ -24,6 +24,7 @@ impl LeaderCompleteness {
         let (Some(committed), Some(epoch)) = (history.log(view.id), view.leads) else {
             return Ok(());
         };
+
         let end = committed.end_before(epoch);
         let mut at = view.log.log_start_offset();
         let bytes = read(
@@ -32,16 +33,18 @@ impl LeaderCompleteness {
                 .damaged_from()
                 .map_or(end, |damaged| damaged.min(end)),
         );
+
         for (header, _) in batches(&bytes).map_while(Result::ok) {
-            let found = BatchMark::from(&header);
-            if committed.batch(found.base) != Some(&found) {
+            let stored = BatchMark::from(&header);
+            if committed.batch(stored.base) != Some(&stored) {
                 break;
             }
-            at = found.next;
+            at = stored.next;
         }
         if at >= end {
             return Ok(());
         }
+
         let what = format!(
             "broker {} leads {} in epoch {epoch} without the committed batch at {at} (committed up to {end}, its log ends at {})",
             view.broker,

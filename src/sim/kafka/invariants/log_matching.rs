@@ -49,9 +49,9 @@ impl LogMatching {
             let Some(seen) = batches.get(&batch.base) else {
                 continue;
             };
-            let other_before = seen.before.zip(before.copied());
+            let predecessors = seen.before.zip(before.copied());
             let differs =
-                seen.batch != *batch || other_before.is_some_and(|(theirs, ours)| theirs != ours);
+                seen.batch != *batch || predecessors.is_some_and(|(theirs, ours)| theirs != ours);
             if seen.batch.epoch == batch.epoch && differs {
                 let what = format!(
                     "{} on broker {} has {batch:?} after {before:?}, on broker {other} it has {:?} after {:?}",
@@ -66,6 +66,7 @@ impl LogMatching {
                 });
             }
         }
+
         let seen = StoredBatch {
             batch: *batch,
             before: before.copied(),

@@ -47,6 +47,7 @@ impl OneHolder {
                     "record {first} has {deliveries} of {deliveries_max} deliveries"
                 ));
             }
+
             let mut overlapping = before
                 .iter()
                 .filter(|other| other.first <= *last && other.last >= *first);
@@ -55,6 +56,7 @@ impl OneHolder {
                     "{member} got records {first} to {last} during {other:?}"
                 ));
             }
+
             for offset in first.0..=last.0 {
                 let earlier = self.last.insert(
                     (epoch, offset),

@@ -21,14 +21,15 @@ impl OneLeader {
             return Ok(());
         };
         if view.tp.is_none() && !self.leaders.contains_key(&(view.id, epoch)) {
-            self.elected(world, view.broker, epoch)?;
+            self.check_stored_votes(world, view.broker, epoch)?;
         }
-        let first = *self.leaders.entry((view.id, epoch)).or_insert(view.broker);
-        if first == view.broker {
+
+        let first_leader = *self.leaders.entry((view.id, epoch)).or_insert(view.broker);
+        if first_leader == view.broker {
             return Ok(());
         }
         let what = format!(
-            "brokers {first} and {} both led {} in epoch {epoch}",
+            "brokers {first_leader} and {} both led {} in epoch {epoch}",
             view.broker,
             view.name()
         );
@@ -38,7 +39,7 @@ impl OneLeader {
         })
     }
 
-    fn elected(&self, world: &World, leader: BrokerId, epoch: LeaderEpoch) -> Checked {
+    fn check_stored_votes(&self, world: &World, leader: BrokerId, epoch: LeaderEpoch) -> Checked {
         // The voters in the leader's own log elect it, committed or not (KIP-853).
         let Some(quorum) = world.broker(leader).map(Broker::quorum) else {
             return Ok(());
@@ -52,6 +53,7 @@ impl OneLeader {
             // A voter in a later epoch has overwritten its vote.
             stored.epoch > epoch || (stored.epoch == epoch && stored.voted_for == Some(leader))
         };
+
         let votes = quorum.voters().filter(voted).count();
         if votes > quorum.voters().len() / 2 {
             return Ok(());

@@ -24,9 +24,9 @@ impl OneOwner {
         group: &str,
         generation: Generation,
         member: &str,
-        share: &SortedMap<TopicName, Vec<i32>>,
+        assignment: &SortedMap<TopicName, Vec<i32>>,
     ) -> Checked {
-        for (topic, partitions) in share {
+        for (topic, partitions) in assignment {
             for partition in partitions {
                 let key = (group.to_owned(), generation, topic.clone(), *partition);
                 let owner = self

@@ -21,11 +21,11 @@ impl ReplicasAgree {
     ) -> Checked {
         let mut at = None;
         for (header, range) in batches(bytes).map_while(Result::ok) {
-            let found = BatchMark::from(&header);
-            let known = history.log(view.id).and_then(|log| log.batch(found.base));
-            if known != Some(&found) || validate_stored(&bytes.slice(range)).is_err() {
+            let stored = BatchMark::from(&header);
+            let committed_batch = history.log(view.id).and_then(|log| log.batch(stored.base));
+            if committed_batch != Some(&stored) || validate_stored(&bytes.slice(range)).is_err() {
                 let what = format!(
-                    "{} on broker {} has {found:?} below its high watermark, but {known:?} is committed",
+                    "{} on broker {} has {stored:?} below its high watermark, but {committed_batch:?} is committed",
                     view.name(),
                     view.broker
                 );
@@ -34,8 +34,9 @@ impl ReplicasAgree {
                     what,
                 });
             }
-            at = Some(found.next);
+            at = Some(stored.next);
         }
+
         // After a restart a leader's high watermark is its log start, which DeleteRecords may have
         // left within a batch.
         let around = history

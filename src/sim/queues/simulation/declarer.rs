@@ -17,8 +17,8 @@ pub(super) struct Declarer {
     has_declared: bool,
     /// Whether the spare queue exists; `None` if the last change has had no reply.
     exists: Option<bool>,
-    /// True while a change that has had no reply may still be committed. A server that starts on a
-    /// full disk has not fenced it.
+    /// True while a change that has had no reply may still be committed by an earlier server. A
+    /// server that starts on a full disk has not fenced that one.
     may_change_late: bool,
     /// True while the reply to a passive declare is due.
     is_checking: bool,
@@ -40,7 +40,8 @@ impl Role for Declarer {
                 .for_each(|method| link.call(method));
             self.has_declared = true;
         } else if self.exists.is_some() {
-            // The reply may be a close, and then nothing else may be under way.
+            // Check the spare queue in the next step, not now. A missing queue closes the channel,
+            // so no other method may be in flight then.
             self.is_checking = true;
         }
     }

@@ -15,7 +15,7 @@ use crate::support::*;
 const BROKER: BrokerId = BrokerId(1);
 const COUNT: u64 = 20;
 
-/// `q` with its messages in four batches, in a closed segment.
+/// A server whose queue `q` has its messages in four batches, in a closed segment of the journal.
 fn with_messages(cache_bytes: usize) -> Harness {
     let mut h = Harness::without_server(1, 1, &[]);
     h.host.cache_bytes = cache_bytes;
@@ -29,13 +29,14 @@ fn with_messages(cache_bytes: usize) -> Harness {
         publish(&mut h, socket, first..first + 5, 100);
         assert!(h.confirmed(socket, first + 5));
     }
+
     configure_journal(&mut h, &[("segment.ms", "1000")]);
     h.run_for(2 * SECOND);
     h.restart_server();
     h
 }
 
-/// The offsets of each batch that has a record for which this holds.
+/// The offsets of each batch that has a record whose key `is_wanted`.
 fn batches_with(h: &Harness, is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Range<i64>> {
     let log = h
         .world
@@ -47,6 +48,7 @@ fn batches_with(h: &Harness, is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Range<i64
     let storage = h.world.storage(BROKER).unwrap();
     let bytes =
         tabmq_sim::invariants::read(log, storage, log.log_start_offset(), log.log_end_offset());
+
     let records = h.records(JOURNAL_TOPIC, 0);
     let all = batches(&bytes)
         .flatten()
@@ -76,6 +78,7 @@ fn damage(h: &mut Harness, batches: &[Range<i64>]) -> Vec<u64> {
         .log(&TopicPartition::new(JOURNAL_TOPIC, 0))
         .unwrap()
         .id();
+
     h.world.crash(BROKER);
     for batch in batches {
         assert!(h.world.storage_mut(BROKER).unwrap().corrupt_chunk(
@@ -88,6 +91,7 @@ fn damage(h: &mut Harness, batches: &[Range<i64>]) -> Vec<u64> {
     kept.map(|(_, number)| number).collect()
 }
 
+/// The offsets for which the newest server has reported damage of this kind.
 fn reported(h: &Harness, kind: &str) -> Vec<i64> {
     let all = h
         .host

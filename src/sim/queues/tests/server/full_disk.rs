@@ -75,7 +75,7 @@ fn consumers_also_free_a_disk_that_only_the_followers_have_found_full() {
     for id in h.world.ids().into_iter().filter(|id| Some(*id) != leader) {
         h.world.storage_mut(id).unwrap().fill_after(Some(1));
     }
-    // More than their reserves hold.
+    // This message is larger than the followers' reserves.
     publish(&mut h, socket, BACKLOG..BACKLOG + 1, 100_000);
     h.run_until("publishers are blocked", |h| {
         matches!(h.state_of(server), State::Blocked(_))
@@ -149,8 +149,8 @@ fn a_successor_applies_the_acks_that_its_predecessor_stores_on_a_full_disk() {
 
 const QUOTA: usize = 6_000_000;
 
-/// Publishes until the disks are full: to `old` the numbers that `is_old`, and the others to `q`.
-/// Returns the number of publishes.
+/// Publishes until the disks are full. The numbers for which `is_old` holds go to the queue `old`,
+/// and the others to `q`. Returns the publisher's socket and the number of publishes.
 fn fill(h: &mut Harness, size: usize, is_old: fn(u64) -> bool) -> (SocketId, u64) {
     let server = h.host.newest();
     let socket = publisher(h);
@@ -187,9 +187,9 @@ fn acks_or_a_purge_free_the_disk_whatever_old_messages_remain() {
         let cluster = seed / 8;
         println!("seed {seed}");
         let mut h = Harness::new(seed, if cluster == 0 { 1 } else { 3 });
-        let mut small = h.world.ids();
-        small.retain(|id| cluster < 2 || Some(*id) != h.leader(JOURNAL_TOPIC, 0));
-        set_quotas(&mut h, &small, QUOTA);
+        let mut limited_brokers = h.world.ids();
+        limited_brokers.retain(|id| cluster < 2 || Some(*id) != h.leader(JOURNAL_TOPIC, 0));
+        set_quotas(&mut h, &limited_brokers, QUOTA);
         let (socket, total) = fill(&mut h, 10_000, is_old);
         let (old, jobs): (Vec<u64>, Vec<u64>) = (0..total).partition(|number| is_old(*number));
         if purges {
@@ -248,7 +248,7 @@ fn acks_are_stored_while_the_disk_stays_full() {
         assert_eq!(number_of(&delivered.message.body), number);
         h.send(worker, ack(delivered.tag));
         assert_eq!(h.call(worker, Method::TxCommit), Method::TxCommitOk);
-        // Less room than is used, so that no cleaning makes enough.
+        // Lower the quota below what is used, so that no cleaning frees enough.
         let ids = h.world.ids();
         set_quotas(&mut h, &ids, QUOTA - 400_000);
         h.restart_server();

@@ -1,4 +1,4 @@
-//! What is confirmed survives, and only one server has the journal.
+//! Tests that confirmed messages survive, and that only one server at a time writes the journal.
 
 use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, TopicPartition};
@@ -287,6 +287,7 @@ fn no_ack_is_lost_when_compaction_overtakes_a_load() {
         ],
     );
     h.world.set_latencies(SECOND / 50, Latencies::default());
+
     // Each pause of the server comes at another point of its load.
     for steps in 10..26 {
         let mut h = h.clone();
@@ -349,7 +350,7 @@ fn a_confirm_costs_one_write_and_acks_share_it() {
     };
     h.world
         .set_latencies(Duration::from_millis(5), Latencies::default());
-    let before = writes(&h);
+    let writes_before = writes(&h);
     for number in 0..20 {
         publish(&mut h, socket, number..number + 1, 10);
         let sent_at = h.world.now();
@@ -362,7 +363,11 @@ fn a_confirm_costs_one_write_and_acks_share_it() {
         h.send(socket, ack(tag));
         h.run_for(Duration::from_millis(1));
     }
-    assert!(writes(&h) <= before + 21, "{} writes", writes(&h) - before);
+    assert!(
+        writes(&h) <= writes_before + 21,
+        "{} writes",
+        writes(&h) - writes_before
+    );
 }
 
 #[test]
@@ -417,6 +422,7 @@ fn a_server_loads_a_new_journal_and_an_existing_one_without_waiting_for_a_timer(
         };
         h.world.set_latencies(Duration::ZERO, none);
         h.run_for(SECOND);
+
         let before = h.world.now();
 
         let first = h.start_server();

@@ -15,11 +15,11 @@ const SESSION: Duration = Duration::from_secs(6);
 
 fn cluster(seed: u64, brokers: i32, configs: &[(&str, &str)]) -> Harness {
     let replicas = brokers.to_string();
-    let own = [
+    let defaults = [
         ("offsets.topic.num.partitions", "1"),
         ("offsets.topic.replication.factor", &replicas),
     ];
-    Harness::without_server(seed, brokers, &[&own, configs].concat())
+    Harness::without_server(seed, brokers, &[&defaults, configs].concat())
 }
 
 /// Starts a server, and waits until it runs, waits or has ended.
@@ -47,8 +47,8 @@ fn reason(h: &Harness, id: ServerId) -> String {
         .to_owned()
 }
 
-/// Waits until one of the standbys runs, and leads new clients to it. Also returns the time that it
-/// took.
+/// Waits until one of the standbys runs, and routes new clients to it. Returns that server, and the
+/// time that the takeover took.
 fn takeover(h: &mut Harness, standbys: &[ServerId]) -> (ServerId, Duration) {
     let began = h.world.now();
     let id = h.wait_for("a takeover", |h| {
@@ -204,7 +204,7 @@ fn a_server_that_was_paused_and_replaced_confirms_nothing_more() {
     let second = standby(h);
     let socket = publisher(h);
 
-    // After a short pause it goes on.
+    // After a short pause, the server is still active.
     h.host.set_paused(first, true);
     h.publish(socket, &message("", "nowhere", body(0, 1)));
     h.run_for(2 * SECOND);
@@ -213,7 +213,7 @@ fn a_server_that_was_paused_and_replaced_confirms_nothing_more() {
 
     h.host.set_paused(first, true);
     takeover(h, &[second]);
-    // The first confirm would need no write.
+    // The first message is unroutable, so its confirm would need no write.
     h.publish(socket, &message("", "nowhere", body(1, 1)));
     publish(h, socket, 2..3, 10);
     h.run_for(SECOND);
@@ -346,6 +346,7 @@ fn a_start_that_fails_leaves_the_busy_server_running() {
         assert!(h.confirmed(socket, published));
         format!("{:?} {}", h.state_of(id), reason(h, id))
     };
+
     let misspelt = r#"{"queues":[{"name":"a","vhost":"shap"}]}"#;
     for is_standby in [false, true] {
         assert!(
@@ -356,7 +357,9 @@ fn a_start_that_fails_leaves_the_busy_server_running() {
         assert!(attempt(h, is_standby, "{}", false).contains("retention.ms=86400000"));
         configure_journal(h, &[("retention.ms", "-1")]);
     }
-    // These are right only because of the journal's virtual host and the cluster's topic.
+
+    // These definitions are valid only because the journal has the virtual host and the cluster has
+    // the topic.
     let right = r#"{"users":[{"name":"guest","password":"other","tags":""}],"queues":[{"name":"a","vhost":"shop"}],
         "bindings":[{"source":"amq.topic","destination":"events","destination_type":"queue","routing_key":"k"}]}"#;
     assert_eq!(
@@ -387,6 +390,7 @@ fn a_journal_that_is_newer_or_half_migrated_is_refused_before_the_fence() {
         Marker::value(0).to_vec(),
         "tabmq migrate",
     );
+
     for (key, value, sentence) in [newer, marker] {
         let h = &mut h.clone();
         let record = ProducerRecord {
@@ -427,6 +431,7 @@ fn ten_kills_and_pauses_lose_nothing_that_was_confirmed() {
             publish(h, socket, number..number + 1, 100);
             h.run_for(Duration::from_millis(rng.below(5)));
         }
+
         let old = active;
         match rng.below(2) {
             0 => h.host.kill(&mut h.world, old),
@@ -438,6 +443,7 @@ fn ten_kills_and_pauses_lose_nothing_that_was_confirmed() {
         h.run_until("the old server closes its socket", |h| {
             h.peer(socket).is_closed
         });
+
         let tags = h
             .peer(socket)
             .received
@@ -448,6 +454,7 @@ fn ten_kills_and_pauses_lose_nothing_that_was_confirmed() {
             });
         confirmed.extend(first..first + tags.max().unwrap_or(0));
     }
+
     let kept = drain(h);
     assert!(confirmed.len() > 100 && confirmed.iter().all(|number| kept.contains(number)));
     assert!(kept.is_sorted_by(|a, b| a < b));
