@@ -23,8 +23,8 @@ self.onmessage = async ({ data, ports }) => {
     driver = new Driver(message, memory, post)
     post({ type: 'ready' })
   } catch (error) {
-    const isOther = error instanceof WebAssembly.LinkError
-    const reason = isOther ? otherScript('amqp-worker.js or queues_bg.wasm').text : error.message
+    const isOtherVersion = error instanceof WebAssembly.LinkError
+    const reason = isOtherVersion ? otherScript('amqp-worker.js or queues_bg.wasm').text : error.message
     post({ type: 'ended', cause: 'failed', reason })
   }
 }

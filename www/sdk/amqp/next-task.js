@@ -23,8 +23,8 @@ export function inNextTask(run) {
     }
     const due = waiting
     waiting = []
-    // As microtasks, so that one that throws is reported and the others run.
-    for (const each of due) queueMicrotask(each)
+    // Each runs as a microtask, so that one that throws is reported and the others run.
+    for (const task of due) queueMicrotask(task)
   }
   port2.postMessage(0)
 }

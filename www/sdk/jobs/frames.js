@@ -21,7 +21,7 @@ const LENGTHS_BYTES = 8
  * @property {string} [note] a text that depends on `op`: the client's name, a job's options or failure as JSON, its
  *   progress, or why its result was dropped
  * @property {string} [contentType]
- * @property {string} [files]
+ * @property {string} [files] the token of the job's files, if they are stored apart
  * @property {boolean} [hasPieces]
  * @property {boolean} [isRepeat]
  * @property {boolean} [listens]

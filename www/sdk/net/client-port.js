@@ -1,4 +1,4 @@
-// The connection of a Rust client that does not lead to another thread, but to a socket of this one.
+// A stand-in for a Rust client's MessagePort, for a connection that leads to a socket in the client's own thread.
 
 /**
  * A port for a client. To pass data to the client, call its `onmessage`, but never before `posted` has returned.
@@ -8,6 +8,6 @@
  */
 export function clientPort(posted) {
   const port = { onmessage: null, postMessage: posted, close() {} }
-  // The clients check this.
+  // The clients check that their port is a MessagePort.
   return Object.setPrototypeOf(port, MessagePort.prototype)
 }

@@ -132,11 +132,13 @@ const shareOf = ({ name }, { log }) => log.shares.find(({ group }) => group === 
 
 /** The client ids whose readers have got records with a library that may commit early, each with that library. */
 const earlyCommitters = oncePer((/** @type {Reader[]} */ readers) => {
-  const found = readers.flatMap((reader) => {
+  const committers = readers.flatMap((reader) => {
     const library = reader.lastDelivery && earlyCommitOf(reader)
     return library ? { clientId: reader.clientId, library } : []
   })
-  return found.filter(({ clientId }, index) => found.findIndex((other) => other.clientId === clientId) === index)
+  return committers.filter(
+    ({ clientId }, index) => committers.findIndex((other) => other.clientId === clientId) === index,
+  )
 })
 
 /**
@@ -179,8 +181,8 @@ function reasonsByPartition(poll, group, topics, check) {
   for (const topic of topics) {
     for (const index of logs.indexesOf(topic)) {
       const partition = logs.partition(topic, index)
-      const words = partition ? check(poll, group, partition) : 'waits for a leader of'
-      if (words) reasons.push(`group '${group.name}' ${words} ${partitionName({ topic, index })}`)
+      const reason = partition ? check(poll, group, partition) : 'waits for a leader of'
+      if (reason) reasons.push(`group '${group.name}' ${reason} ${partitionName({ topic, index })}`)
     }
   }
   return reasons
@@ -264,12 +266,12 @@ function checkReplay({ groups, findings }, group, partition, peers) {
  * subscription in a classic group, and asks for it again only after five minutes.
  * @param {Poll} poll
  * @param {Group} group
- * @param {(topic: string) => boolean} matters
+ * @param {(topic: string) => boolean} isRelevant
  */
-function checkUnknownTopics({ unknownTopics, groups, findings }, group, matters) {
+function checkUnknownTopics({ unknownTopics, groups, findings }, group, isRelevant) {
   for (const { topic, clientId } of unknownTopics.filter(isLibrdkafka)) {
     const hasClient = (/** @type {Group} */ { members }) => members.some((member) => member.clientId === clientId)
-    if (!hasClient(group) || !matters(topic)) continue
+    if (!hasClient(group) || !isRelevant(topic)) continue
     if (groups.all.some((other) => hasClient(other) && topicsOf(other.members).includes(topic))) continue
 
     const message =

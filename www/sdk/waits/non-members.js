@@ -182,10 +182,10 @@ function checkStandalone(poll, partition, clientId, group) {
     `drained has stopped waiting for client '${clientId}', which reads '${partition.topic}' without joining group '${group}', and ` +
     'has not committed. Commit after each handler, and pass strict: true to wait for that. ' +
     `If it is the test's own consumer, pass ${selectorText('except', 'group', group)}.`
-  const words = lag > 0 ? `has a lag of ${lag} in` : 'has not committed its replay of'
+  const reason = lag > 0 ? `has a lag of ${lag} in` : 'has not committed its replay of'
   findings.addDoubt({
     blindSpot: { kind: 'unfinished', message, clientId, group },
-    reasons: [`group '${group}' ${words} ${partitionName(partition)}`],
+    reasons: [`group '${group}' ${reason} ${partitionName(partition)}`],
     progress: `${groups.commitSum(group)} ${readers[0].firstFetchedAt}`,
     patienceMs: hasCommitted ? PATIENCE_MS.commit : PATIENCE_MS.long,
     idleMs: 0,

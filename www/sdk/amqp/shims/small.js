@@ -19,7 +19,7 @@ export const setImmediate = (run, ...given) => inNextTask(() => run(...given))
 
 export const querystring = {
   /**
-   * Of a name that occurs twice, amqplib takes the first value.
+   * If a name occurs twice, its first value wins, because amqplib takes the first.
    * @param {string} query
    */
   parse: (query) => Object.fromEntries([...new URLSearchParams(query)].reverse()),
