@@ -11,7 +11,7 @@ import { site } from './ports/page/site.js'
  * @param {import('./ports/page/pages.js').Admit} admit
  * @param {AbortSignal} closed ends it
  * @param {{ host: string, port: number, command?: string, compatibility?: string }} options command: open pages follow
- *   to the next run with the same; compatibility: the schema registry's default level
+ *   to the next run that has the same command; compatibility: the schema registry's default level
  */
 export async function serveUi(admit, closed, { host, port, command, compatibility }) {
   /**
@@ -26,6 +26,7 @@ export async function serveUi(admit, closed, { host, port, command, compatibilit
     closed.addEventListener('abort', () => endpoint.close())
     return endpoint
   }
+
   let address = ''
   let key = ''
   const endpoint = await listen(port, {
@@ -36,8 +37,9 @@ export async function serveUi(admit, closed, { host, port, command, compatibilit
     answer: (request, response) => tellAddress(request, response, key, address) || site(request, response),
   })
   address = endpoint.pageUrl('join')
-  // The page may be opened after the app has run.
+  // Traffic is recorded from the start, because the page may be opened after the app has run.
   recordTraffic(closed)
+
   const last = command && (await lastRun(command).catch(() => null))
   // If another program has the old port, the user opens the printed address.
   if (last)

@@ -12,21 +12,21 @@ const FRAME_BYTES_MAX = 102 * 1024 * 1024
 export function frames() {
   let length = 0
   /** Bytes of the length that have arrived. */
-  let known = 0
+  let lengthBytes = 0
   /** Bytes of the frame that have not arrived yet. */
-  let left = 0
+  let remaining = 0
   return (chunk) => {
     for (let at = 0; at < chunk.length;) {
-      if (known < 4) {
+      if (lengthBytes < 4) {
         length = (length << 8) | chunk[at++]
-        if (++known < 4) continue
+        if (++lengthBytes < 4) continue
         if (length < 0 || length > FRAME_BYTES_MAX) return false
-        left = length
+        remaining = length
       }
-      const here = Math.min(left, chunk.length - at)
-      at += here
-      left -= here
-      if (left === 0) length = known = 0
+      const inChunk = Math.min(remaining, chunk.length - at)
+      at += inChunk
+      remaining -= inChunk
+      if (remaining === 0) length = lengthBytes = 0
     }
     return true
   }

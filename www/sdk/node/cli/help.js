@@ -57,7 +57,7 @@ function rowOf([term, text]) {
 }
 
 /**
- * Also removes the backticks, which are for the manual.
+ * Wraps a text, and removes its backticks, which are for the manual.
  * @param {string} text
  */
 function wrap(text, indent = '') {

@@ -1,7 +1,7 @@
 // What `npx tabmq` prints when it is ready.
 
 /**
- * It names the folder, because npx would look for tabmq on npm elsewhere.
+ * The commands for a first record. The text names the folder, because anywhere else npx would look for tabmq on npm.
  * @param {string} address
  * @param {string} topic
  */
@@ -20,10 +20,10 @@ Or without kcat, in the folder where you installed tabmq:
  */
 export function kafkaHint(addresses, config, topics) {
   // A compacted topic refuses a record without a key.
-  const takesAny = topics.find(
+  const uncompacted = topics.find(
     ({ configEntries = [] }) => !configEntries.some(({ value }) => /compact/.test(String(value))),
   )
-  const topic = /^\s*false\s*$/i.test(String(config['auto.create.topics.enable'])) ? takesAny?.topic : 'greetings'
+  const topic = /^\s*false\s*$/i.test(String(config['auto.create.topics.enable'])) ? uncompacted?.topic : 'greetings'
   if (!topic || !addresses || Object.values(addresses.protocols ?? {})[0] !== 'PLAINTEXT') return ''
   return `${roundTripHint(addresses[0], topic)}\n`
 }

@@ -33,6 +33,7 @@ export function flagsOf(args) {
     process.stdout.write(helpOf(MIGRATE))
     process.exit()
   }
+
   if (positionals.length !== 1) wrong('Name one SOURCE: a data folder, a snapshot file, or HOST:PORT')
   const [source] = positionals
   const sourceBrokers = existsSync(source) ? undefined : brokersOf(source)
@@ -51,22 +52,23 @@ export function flagsOf(args) {
     wrong('--to: must be the address of a broker, such as localhost:9092, or an amqp:// URL')
   if (urls.length > 1) wrong('--to: only one RabbitMQ can be a target')
   const rabbitmq = urls.length > 0 ? rabbitmqUrlOf(urls[0]) : undefined
-  const trustsForAmqp =
+
+  const usesCaForRabbitmq =
     rabbitmq?.startsWith('amqps:') ||
     [values['management-url'], values['source-management-url']].some((url) => url?.startsWith('https:'))
   if (values['no-tls'] && !brokers) wrong('--no-tls: is for a Kafka target')
-  if (values['no-tls'] && values.ca && !trustsForAmqp) wrong('--ca: contradicts --no-tls')
+  if (values['no-tls'] && values.ca && !usesCaForRabbitmq) wrong('--ca: contradicts --no-tls')
   for (const name of LOGIN_FLAGS)
-    if (!brokers && name in values && !(name === 'ca' && trustsForAmqp))
+    if (!brokers && name in values && !(name === 'ca' && usesCaForRabbitmq))
       wrong(`--${name}: is for a Kafka target. For RabbitMQ, the URL has the user, and amqps:// selects TLS`)
 
-  for (const [one, none] of [
+  for (const [flag, negation] of [
     ['topic', 'no-topics'],
     ['group', 'no-groups'],
     ['queues', 'no-queues'],
     ['tls', 'no-tls'],
   ])
-    if (one in values && none in values) wrong(`--${one}: contradicts --${none}`)
+    if (flag in values && negation in values) wrong(`--${flag}: contradicts --${negation}`)
   const factor = values['replication-factor']
   if (factor !== undefined && brokers && values['no-topics'] && (values['no-queues'] || rabbitmq))
     console.warn('tabmq: --replication-factor has no effect with --no-topics')
@@ -84,7 +86,7 @@ export function flagsOf(args) {
       replicationFactor: factor === undefined ? undefined : number(factor),
       dryRun: values['dry-run'],
       allowLoss: values['allow-loss'],
-      ca: trustsForAmqp ? certificateOf(values.ca, '--ca') : undefined,
+      ca: usesCaForRabbitmq ? certificateOf(values.ca, '--ca') : undefined,
       managementUrl: values['management-url'],
       sourceManagementUrl: values['source-management-url'],
     },

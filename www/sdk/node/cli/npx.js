@@ -40,9 +40,9 @@ export function watchNpm(end) {
   const parent = process.ppid
   // Windows ends the shell together with npx, but gives an orphan no new parent.
   if (process.platform === 'win32') return void setInterval(() => isRunning(parent) || end(), POLL_MS).unref()
-  const first = describe(parent)
+  const parentAtStart = describe(parent)
   // Some shells replace themselves by the command. Then the parent is npx, whose own parent may end.
-  const isShell = /(^|\/)[a-z]{0,2}sh$/.test(first?.name ?? '')
-  const isOrphan = () => isShell && (describe(parent) ?? first)?.parent !== first?.parent
+  const isShell = /(^|\/)[a-z]{0,2}sh$/.test(parentAtStart?.name ?? '')
+  const isOrphan = () => isShell && (describe(parent) ?? parentAtStart)?.parent !== parentAtStart?.parent
   setInterval(() => (process.ppid !== parent || isOrphan()) && end(), POLL_MS).unref()
 }

@@ -32,35 +32,35 @@ const RABBITMQ = {
 }
 
 /**
- * @param {string | undefined} ofFlag
+ * @param {string | undefined} flagVersion
  * @param {NamedVersion[]} [images] of the services that start
  */
-export const chooseKafkaVersion = (ofFlag, images = []) => choose(KAFKA, ofFlag, images)
+export const chooseKafkaVersion = (flagVersion, images = []) => choose(KAFKA, flagVersion, images)
 
 /**
- * @param {string | undefined} ofFlag
+ * @param {string | undefined} flagVersion
  * @param {NamedVersion[]} [images] of the services that start
  */
-export const chooseRabbitmqVersion = (ofFlag, images = []) => choose(RABBITMQ, ofFlag, images)
+export const chooseRabbitmqVersion = (flagVersion, images = []) => choose(RABBITMQ, flagVersion, images)
 
 /**
  * @param {typeof KAFKA | typeof RABBITMQ} broker
- * @param {string | undefined} ofFlag
+ * @param {string | undefined} flagVersion
  * @param {NamedVersion[]} images
  * @returns {Choice}
  */
-function choose({ name, flag, rule, seriesOf, usual }, ofFlag, images) {
-  if (!rule.check(ofFlag)) wrong(`${flag}: must be ${rule.want}`)
+function choose({ name, flag, rule, seriesOf, usual }, flagVersion, images) {
+  if (!rule.check(flagVersion)) wrong(`${flag}: must be ${rule.want}`)
 
   // As with other settings in which services differ, the first one wins.
-  const version = ofFlag ?? images.find((named) => named.version)?.version
+  const version = flagVersion ?? images.find((named) => named.version)?.version
   if (version === undefined && images.length === 0) return { version, line: undefined }
 
   const described = images.map((named) =>
     named.version ? `${name} ${named.version} (${named.image})` : `no version that tabmq knows (${named.image})`,
   )
   const clauses = [
-    `following ${name} ${seriesOf(version) ?? usual}${ofFlag === undefined ? '' : `, as ${flag} says`}`,
+    `following ${name} ${seriesOf(version) ?? usual}${flagVersion === undefined ? '' : `, as ${flag} says`}`,
     images.length > 0 && `the file names ${[...new Set(described)].join(' and ')}`,
     version === undefined && `${flag} chooses another`,
   ]

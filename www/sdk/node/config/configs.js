@@ -9,7 +9,7 @@ import { isIdleConfig } from './idle-configs.js'
  */
 export function sortConfigs(given) {
   const entries = Object.entries(given).map(([name, value]) => ({
-    // A misspelt one is refused as it was written.
+    // A misspelt config keeps its name, so that the broker's refusal quotes it as it was written.
     name: isBrokerConfig(configNamed(name)) || isIdleConfig(configNamed(name)) ? configNamed(name) : name,
     value,
     idle: isForImage(name) ? name : isIdleConfig(configNamed(name)) && configNamed(name),
@@ -24,7 +24,7 @@ export function sortConfigs(given) {
 }
 
 /**
- * A tester must not believe that the cluster is closed, or that its data lasts.
+ * Returns advice for the warning, so that nobody believes that ignored configs protect the cluster or keep its data.
  * @param {string[]} names
  */
 function hints(names) {

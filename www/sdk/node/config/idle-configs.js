@@ -99,7 +99,7 @@ transaction.state.log.load.buffer.size transaction.two.phase.commit.enable uncle
 unstable.api.versions.enable unstable.feature.versions.enable`.split(/\s/),
 )
 
-/** Those of one listener, of plugins, of ZooKeeper, and of Confluent's images. */
+/** The prefixes of the configs of one listener, of plugins, of ZooKeeper, and of Confluent's images. */
 const PREFIXES = [
   'listener.name.',
   'config.providers.',

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { retryWhileBusy } from './retry.js'
 
 /**
- * The file may be missing.
+ * Deletes a file, which may be missing.
  * @param {string} path
  */
 export const removeFile = (path) => retryWhileBusy(() => unlessMissing(() => fs.unlinkSync(path)))

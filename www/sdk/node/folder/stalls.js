@@ -29,8 +29,8 @@ export class StallDetector {
     this.#calls = new Map()
     for (const [broker, lease] of leases) {
       const call = pendingCall(lease)
-      const known = before.get(broker)
-      const age = known && known.number === call?.number ? known.age + 1 : 0
+      const previous = before.get(broker)
+      const age = previous && previous.number === call?.number ? previous.age + 1 : 0
       if (call) this.#calls.set(broker, { number: call.number, age })
       if (age === STALL_SECONDS) {
         const why = coded('storageStalled', 'a call has been pending for more than {seconds} s ({call})', {
@@ -38,7 +38,7 @@ export class StallDetector {
           call: call?.name,
         })
         emit({ type: 'storageFailed', broker, ...because(why) })
-      } else if (age === 0 && known && known.age >= STALL_SECONDS) emit({ type: 'storageRecovered', broker })
+      } else if (age === 0 && previous && previous.age >= STALL_SECONDS) emit({ type: 'storageRecovered', broker })
     }
   }
 }

@@ -58,7 +58,7 @@ export function appendChunk(target, { topic, partition }, { bytes, from, next })
       error.message =
         `The target refuses a record of partition ${partition} of topic '${topic}', ` +
         `from offsets ${from} to ${next - 1} of the source: ${error.message}`
-    // Other errors may be a signal's reason, which all partitions share.
+    // Only Kafka's errors are changed. Any other may be a signal's reason, which all partitions share.
     else if (error.type || error.retriable)
       error.message = `Writing to partition ${partition} of topic '${topic}' on the target failed: ${error.message}`
     throw error

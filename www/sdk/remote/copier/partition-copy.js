@@ -69,13 +69,13 @@ export class PartitionCopy {
    */
   position = { source: 0, target: 0 }
 
-  /** The source's offsets that are left to copy. */
+  /** The number of the source's offsets that are left to copy. */
   left = 0
   /** True if the target has records after the copied ones. */
   hasForeignRecords = false
 
   /**
-   * Why nothing may be written.
+   * The reason why nothing may be written, if there is one.
    * @type {string | undefined}
    */
   conflict
@@ -113,17 +113,17 @@ export class PartitionCopy {
 
   /**
    * Finds out how far the partition has been copied. The arguments must have been read in their order here, because
-   * another run may be options.
+   * another run may be writing.
    * @param {Checkpoint | undefined} stored
    * @param {Offsets} target
    * @param {Offsets} source
    * @param {Rules} rules
    */
   async locate(stored, target, source, rules) {
-    const known = target.high > 0 || stored?.position.target ? stored : undefined
+    const checkpoint = target.high > 0 || stored?.position.target ? stored : undefined
     this.#stable = source.stable
-    this.start = known?.start ?? source.low
-    this.position = known ? await this.#lastWritten(known, target.high) : { source: source.low, target: 0 }
+    this.start = checkpoint?.start ?? source.low
+    this.position = checkpoint ? await this.#lastWritten(checkpoint, target.high) : { source: source.low, target: 0 }
 
     // The target may have copied records beyond the checkpoint, if that has expired or a slower run has overwritten it.
     if (this.position.target < target.stable && this.position.source < source.stable) {
@@ -293,12 +293,12 @@ export class PartitionCopy {
     if (rules.sourceCompacts) {
       const source = await this.#log('source', configs)
       const target = await this.#log('target', configs)
-      const what = await differingKey(
+      const description = await differingKey(
         this.#place,
         { ...source, ...(this.lost !== undefined && { expiry: Infinity }) },
         target,
       )
-      if (what) throw this.differs(what)
+      if (description) throw this.differs(description)
     } else if (outcome.gone > 0 && !compacts(configs.target))
       await this.#compareAll({ ...rules, removableBefore: (await this.#log('target', configs)).expiry })
     return outcome

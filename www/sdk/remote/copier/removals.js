@@ -1,4 +1,5 @@
-// Judges the records that only one of two logs has. Retention may have removed old ones, and compaction outdated ones.
+// Decides whether it is an error that only one of two logs has a record. Retention may have removed old ones, and
+// compaction outdated ones.
 import { asking } from '../../platform/index.js'
 import { decodeBatches } from '../../kafka/index.js'
 import { STALL_TIMEOUT_MS, recordsOf } from './chunks.js'
@@ -18,7 +19,7 @@ const SHOWN_BYTES = 60
  */
 
 /**
- * Retention may have removed a partition's records with a smaller timestamp.
+ * Resolves with the timestamp below which retention may have removed a partition's records.
  * @param {Client} client
  * @param {TopicPartition} place
  * @param {import('./topics.js').Configs} configs
@@ -52,11 +53,13 @@ export async function differingKey(place, source, target) {
   const passes = Math.ceil(target.end / KEYS_MAX)
   for (let pass = 0; pass < passes; pass++) {
     const isWanted = (/** @type {number} */ key) => key % passes === pass
-    const [originals, copies] = await Promise.all([source, target].map((log) => liveKeys(log, place, isWanted)))
+    const [originals, copies] = await Promise.all([source, target].map((log) => latestByKey(log, place, isWanted)))
+
     // A running source may have replaced a copied value, and compacted it away. The next run copies the new one.
     const end = await asking(() => source.client.listOffset(place.topic, place.partition, 'lastStable'))
     for await (const records of recordsOf(source.client, place, source.end, end))
       for (const { key } of records) if (key) for (const keys of [originals, copies]) keys.delete(digestOf(key))
+
     for (const [key, { timestamp, value }] of originals)
       if (copies.has(key) ? copies.get(key)?.value !== value : timestamp >= target.expiry)
         return `the target lacks the latest value of ${await nameOf(key, source, place)}`
@@ -79,12 +82,12 @@ async function nameOf(digest, { client, end }, place) {
 }
 
 /**
- * By the key's digest.
+ * Reads the latest record of each key that is not deleted, by the key's digest.
  * @param {Log} log
  * @param {TopicPartition} place
  * @param {(key: number) => boolean} isWanted
  */
-async function liveKeys({ client, end }, place, isWanted) {
+async function latestByKey({ client, end }, place, isWanted) {
   /** @type {Map<number, LatestRecord>} */
   const keys = new Map()
   for await (const records of recordsOf(client, place, 0, end))
@@ -98,7 +101,7 @@ async function liveKeys({ client, end }, place, isWanted) {
 }
 
 /**
- * 53 bits, from two multiplicative hashes. A page has no synchronous hash function.
+ * Hashes bytes to 53 bits with two multiplicative hashes, because a page has no synchronous hash function built in.
  * @param {Uint8Array} bytes
  */
 function digestOf(bytes) {

@@ -73,13 +73,15 @@ export class SharedTopicCopy {
       const topic = this.#topic
       const checkpoints = await this.#load()
       if (!checkpoints) throw new KafkaJSNonRetriableError(`The target has no topic '${topic}'`)
+
       const place = { topic, partition: 0 }
       const packing = packingOf(await configsOf(target.admin, topic))
       const end = Math.min(until, (await offsetsOf(source.batches, topic, [0], 'lastStable'))[0])
-      const done = { records: 0, bytes: 0, next: this.next ?? 0 }
+
+      const totals = { records: 0, bytes: 0, next: this.next ?? 0 }
       const producer = await this.open()
-      while (done.next < end) {
-        const start = { source: done.next, target: this.#checkpoint?.position.target ?? 0 }
+      while (totals.next < end) {
+        const start = { source: totals.next, target: this.#checkpoint?.position.target ?? 0 }
         const chunk = await readChunk(source.batches, place, start, end, packing)
         const position = chunk.ends.at(-1)
         if (position) {
@@ -87,12 +89,12 @@ export class SharedTopicCopy {
           this.#checkpoint = { start: 0, position, pending: [] }
           await checkpoints.write([[0, this.#checkpoint]])
         }
-        done.records += chunk.records
-        done.bytes += chunk.bytes.length
-        done.next = chunk.next
-        await onProgress?.({ records: done.records, bytes: done.bytes, left: Math.max(0, end - done.next) })
+        totals.records += chunk.records
+        totals.bytes += chunk.bytes.length
+        totals.next = chunk.next
+        await onProgress?.({ records: totals.records, bytes: totals.bytes, left: Math.max(0, end - totals.next) })
       }
-      return done
+      return totals
     })
   }
 }

@@ -24,7 +24,7 @@ export function faultRoutes(cluster) {
   let lastId = 0
 
   /** @param {number} id */
-  function known(id) {
+  function faultById(id) {
     const fault = faults.get(id)
     if (!fault) throw new HttpError(404, `There is no fault ${id}.`)
     return fault
@@ -44,13 +44,13 @@ export function faultRoutes(cluster) {
     'GET /faults': () => cluster.pendingFaults(),
     'POST /faults': async ({ json }) => inject(await json()),
     'DELETE /faults': () => cluster.clearFaults(),
-    'GET /faults/ID': ({ ids }) => known(ids[0]).status(),
+    'GET /faults/ID': ({ ids }) => faultById(ids[0]).status(),
     'GET /faults/ID/fired': ({ ids, query, signal }) => {
       const options = [...query].map(([name, value]) => [name, /^\d+$/.test(value) ? Number(value) : value])
-      return known(ids[0])
+      return faultById(ids[0])
         .fired({ signal, ...Object.fromEntries(options) })
         .catch(refuseFailedWait)
     },
-    'DELETE /faults/ID': ({ ids }) => known(ids[0]).clear(),
+    'DELETE /faults/ID': ({ ids }) => faultById(ids[0]).clear(),
   }
 }

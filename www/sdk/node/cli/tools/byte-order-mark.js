@@ -41,7 +41,7 @@ export async function* withoutMark(input, refusal) {
 }
 
 /**
- * Without a mark, the encoding would be a guess.
+ * Warns of text that seems not to be UTF-8. It is not converted, because without a mark its encoding would be a guess.
  * @param {string} head the first bytes, read as Latin-1
  */
 function warnOfOtherText(head) {

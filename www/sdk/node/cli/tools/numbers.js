@@ -90,7 +90,7 @@ function shortestFloat(float) {
 }
 
 /**
- * Java writes 1.0 and 1.0E7.
+ * Formats a float as Java does, such as 1.0 and 1.0E7.
  * @param {number} number
  */
 function asInJava(number) {

@@ -23,6 +23,7 @@ const LOADERS = {
  */
 export async function run(name, args) {
   const tool = /** @type {keyof typeof TOOLS} */ (name)
+
   onInterrupt((exitCode) => {
     process.exitCode ||= exitCode
     ending.abort()
@@ -41,6 +42,7 @@ export async function run(name, args) {
       process.exit(process.exitCode || 1)
     }, END_WAIT_MS),
   )
+
   try {
     const values = valuesOf(TOOLS[tool].flags, args)
     await (values.help ? print(helpOf(TOOLS[tool])) : (await LOADERS[tool]())(values))

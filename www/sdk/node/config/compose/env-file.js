@@ -6,13 +6,13 @@ const ESCAPES = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' }
 
 /**
  * @param {string} text
- * @param {import('./interpolate.js').Variables} outer they win over the file's own in a value
+ * @param {import('./interpolate.js').Variables} outer where a value refers to a variable, these override the file's own
  * @returns {Map<string, string>}
  */
 export function parseEnvFile(text, outer) {
   /** @type {Map<string, string>} */
-  const own = new Map()
-  const variables = { ...outer, get: (/** @type {string} */ name) => outer.get(name) ?? own.get(name) }
+  const parsed = new Map()
+  const variables = { ...outer, get: (/** @type {string} */ name) => outer.get(name) ?? parsed.get(name) }
   let at = 0
   const take = (/** @type {RegExp} */ pattern) => {
     pattern.lastIndex = at
@@ -41,10 +41,10 @@ export function parseEnvFile(text, outer) {
     if (take(/\s+|#[^\n]*/y)) continue
     const [, name, separator] = take(/(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:([=:])[ \t]*|\n|$)/uy) ?? []
     if (!name) throw wrong('is not NAME=VALUE')
-    const found = separator ? value() : outer.get(name)
-    if (found !== undefined) own.set(name, found)
+    const resolved = separator ? value() : outer.get(name)
+    if (resolved !== undefined) parsed.set(name, resolved)
   }
-  return own
+  return parsed
 }
 
 /**

@@ -16,7 +16,7 @@ const RABBITMQ_SERIES = /^(3(\.([4-9]|1[0-3])(\.|$)|$)|4)/
 
 /** The images whose tags begin with Kafka's own version. */
 const WITH_KAFKAS_NUMBERS = /(^|\/)((apache|bitnami\w*|ubuntu)\/kafka(-native)?|fast-data-dev)$/
-const OF_CONFLUENT = /(^|\/)(cp-(enterprise-)?kafka|cp-server|confluent-local)$/
+const CONFLUENT_IMAGE = /(^|\/)(cp-(enterprise-)?kafka|cp-server|confluent-local)$/
 
 /**
  * The series of Kafka in the first releases of Confluent Platform.
@@ -54,7 +54,7 @@ function kafkaVersionOfTag(name, tag) {
   const leading = LEADING_VERSION.exec(tag)?.[0]
 
   if (WITH_KAFKAS_NUMBERS.test(name)) return leading
-  if (OF_CONFLUENT.test(name)) return leading && kafkaInConfluent(leading)
+  if (CONFLUENT_IMAGE.test(name)) return leading && kafkaInConfluent(leading)
   // Its tags begin with Scala's version, as in 2.13-2.8.1, except for the oldest ones.
   if (/(^|\/)wurstmeister\/kafka$/.test(name))
     return /^2\.1[1-3]-([\d.]+)$/.exec(tag)?.[1] ?? /^[01]\.[\d.]+/.exec(tag)?.[0]

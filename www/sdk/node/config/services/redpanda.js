@@ -114,10 +114,10 @@ export function readRedpanda(service, senders) {
   const security = {}
   const protocols = [...(names.size > 0 ? names : ['PLAINTEXT'])].map((name) => {
     // An entry whose name no listener has may be meant for any.
-    const own = (/** @type {string} */ key) =>
+    const listenerEntries = (/** @type {string} */ key) =>
       entriesOf(key).filter((one) => nameOf(one) === name || !names.has(nameOf(one)))
-    const methods = own('kafka_api').map((one) => one.authentication_method ?? 'none')
-    const tls = own('kafka_api_tls').find(({ enabled }) => isOn(enabled))
+    const methods = listenerEntries('kafka_api').map((one) => one.authentication_method ?? 'none')
+    const tls = listenerEntries('kafka_api_tls').find(({ enabled }) => isOn(enabled))
     const isByCertificate = tls && methods.includes('mtls_identity')
     const login = !isByCertificate && (hasSasl || methods.some((method) => method !== 'none'))
     if (login)
@@ -143,11 +143,11 @@ export function readRedpanda(service, senders) {
     'advertised.listeners': advertised.join(),
     'listener.security.protocol.map': protocols.join(),
     ...security,
-    ...Object.fromEntries(Object.entries(PROPERTIES).map(([own, name]) => [name, scalarOf(properties[own])])),
+    ...Object.fromEntries(Object.entries(PROPERTIES).map(([property, name]) => [name, scalarOf(properties[property])])),
   }
 
-  const own = registryIn(mappingOf(file.schema_registry), words, `${script} ${JSON.stringify(properties)}`)
-  const registry = { ...own, doubts: [...own.doubts, ...doubts], gaps }
+  const registrySettings = registryIn(mappingOf(file.schema_registry), words, `${script} ${JSON.stringify(properties)}`)
+  const registry = { ...registrySettings, doubts: [...registrySettings.doubts, ...doubts], gaps }
   return { configs: Object.entries(configs).filter(([, value]) => value), doubts, gaps, registry }
 }
 

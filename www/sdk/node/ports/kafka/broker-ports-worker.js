@@ -20,12 +20,12 @@ import { Security } from '../../security/index.js'
 /** @type {{ listeners: PortSettings[] }} */
 const { listeners } = workerData
 /**
- * By listener and broker.
+ * The ports, by the listener's number and the broker's id.
  * @type {Map<number, BrokerPort>[]}
  */
 const brokerPorts = listeners.map(() => new Map())
 /**
- * By broker.
+ * The acceptors, by the broker's id.
  * @type {Map<number, MessagePort | null>}
  */
 const acceptors = new Map()

@@ -13,7 +13,7 @@ const TYPES = {
   '.wasm': 'application/wasm',
 }
 
-/** The folder of the package; '' if a bundler has hidden it. A thread's script is no file, and must be told. */
+/** The package's folder; '' if a bundler has hidden it. A thread must be told it, because its script is no file. */
 export const packageFolder = () =>
   import.meta.url?.startsWith('file:') ? fileURLToPath(new URL('.', import.meta.url)) : ''
 
@@ -29,7 +29,7 @@ export const site = async (request, response) => {
 }
 
 /**
- * Null if the page has no such file.
+ * Reads a file of the page. Resolves with null if there is no such file.
  * @param {string} folder of the package
  * @param {string} url
  */

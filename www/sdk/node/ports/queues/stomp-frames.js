@@ -11,8 +11,8 @@ export class StompFrames {
   #pieces = []
 
   #length = 0
-  /** That frame has at least so many bytes. */
-  #needed = 0
+  /** The least length that the incomplete frame can have. */
+  #minFrameBytes = 0
   #trailerBytes
 
   /** @param {number} [trailerBytes] those after each frame's zero byte, such as RabbitMQ's line feed */
@@ -28,12 +28,13 @@ export class StompFrames {
     const mayEnd = chunk.includes(0) || this.#pieces.at(-1)?.at(-1) === 0
     const isWithinFrame = this.#pieces.push(chunk) > 1
     this.#length += chunk.length
-    if (isWithinFrame && (this.#length < this.#needed || !mayEnd)) return []
+    if (isWithinFrame && (this.#length < this.#minFrameBytes || !mayEnd)) return []
+
     let rest = isWithinFrame ? Buffer.concat(this.#pieces) : chunk
     const frames = []
-    while (rest.length > 0 && (this.#needed = leastLength(rest, this.#trailerBytes)) <= rest.length) {
-      frames.push(rest.subarray(0, this.#needed))
-      rest = rest.subarray(this.#needed)
+    while (rest.length > 0 && (this.#minFrameBytes = minFrameLength(rest, this.#trailerBytes)) <= rest.length) {
+      frames.push(rest.subarray(0, this.#minFrameBytes))
+      rest = rest.subarray(this.#minFrameBytes)
     }
     this.#pieces = rest.length > 0 ? [rest] : []
     this.#length = rest.length
@@ -46,12 +47,12 @@ export class StompFrames {
  * @param {Buffer} bytes
  * @param {number} trailerBytes
  */
-function leastLength(bytes, trailerBytes) {
+function minFrameLength(bytes, trailerBytes) {
   if (bytes[0] === LINE_FEED) return 1
-  const head = bytes.indexOf('\n\n') + 2
-  if (head < 2) return bytes.length + 1
-  const [, length] = /\ncontent-length:(\d+)\n/.exec(bytes.toString('latin1', 0, head)) ?? []
-  if (length !== undefined) return head + Number(length) + 1 + trailerBytes
-  const end = bytes.indexOf(0, head)
+  const bodyStart = bytes.indexOf('\n\n') + 2
+  if (bodyStart < 2) return bytes.length + 1
+  const [, length] = /\ncontent-length:(\d+)\n/.exec(bytes.toString('latin1', 0, bodyStart)) ?? []
+  if (length !== undefined) return bodyStart + Number(length) + 1 + trailerBytes
+  const end = bytes.indexOf(0, bodyStart)
   return end < 0 ? bytes.length + 1 : end + 1 + trailerBytes
 }

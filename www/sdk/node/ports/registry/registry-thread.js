@@ -21,7 +21,8 @@ export async function openRegistryPortInThread(backend, options) {
   /** @type {PortsThread<Calls>} */
   const thread = new PortsThread('tabmq schema registry', null, file)
   const unfollow = followAcceptors(backend, (id, acceptor) => thread.call('useAcceptor', id, acceptor))
-  // In shared memory, so that no request after a reset gets a deleted schema.
+  // The deletions of the registry's topic are counted in shared memory, so that no request after a reset gets a deleted
+  // schema.
   const deletions = new Int32Array(new SharedArrayBuffer(4))
   const unwatch = backend.watch(
     ({ type, topic }) => type === 'topicDeleted' && topic === SCHEMAS_TOPIC && Atomics.add(deletions, 0, 1),

@@ -7,7 +7,7 @@ import { serveCalls } from '../ports-calls.js'
 import { openRegistryPort } from './registry-port.js'
 
 /**
- * By broker.
+ * The acceptors, by the broker's id.
  * @type {Map<number, MessagePort | null>}
  */
 const acceptors = new Map()
@@ -31,7 +31,7 @@ const calls = {
   /**
    * Resolves with the URL.
    * @param {import('./registry-port.js').ListenOptions & import('../../security/options.js').SecurityOptions} options
-   * @param {Int32Array} deletions counts those of the registry's topic
+   * @param {Int32Array} deletions counts the deletions of the registry's topic
    */
   async open({ users, ...place }, deletions) {
     const brokers = [...acceptors.keys()].map((id) => `${HOST_PREFIX}${id}:${PORT}`)
