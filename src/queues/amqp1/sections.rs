@@ -76,7 +76,7 @@ impl Sections {
     /// Checks that the sections are known and in their order.
     pub fn read(payload: Bytes) -> Result<Self, Error> {
         let end = payload.len();
-        let mut all = Self {
+        let mut sections = Self {
             payload: payload.clone(),
             header: Fields::new(code::HEADER),
             annotations: Value::Null,
@@ -86,6 +86,7 @@ impl Sections {
             body: end..end,
             parts: Vec::new(),
         };
+
         let mut reader = Reader::new(&payload);
         let mut last = 0;
         while let start = reader.position()
@@ -93,7 +94,7 @@ impl Sections {
         {
             let section = reader.descriptor()?.as_code().unwrap_or(0);
             let is_body = (code::DATA..=code::VALUE).contains(&section);
-            let is_in_order = match is_body && !all.parts.is_empty() {
+            let is_in_order = match is_body && !sections.parts.is_empty() {
                 true => section == last && section != code::VALUE,
                 false => section > last,
             };
@@ -103,19 +104,22 @@ impl Sections {
                 ));
             }
             last = section;
+
             if section >= code::PROPERTIES {
-                all.bare = all.bare.min(start);
+                sections.bare = sections.bare.min(start);
             }
             match section {
-                code::HEADER => all.header = list(section, reader.value()?)?,
-                code::MESSAGE_ANNOTATIONS => all.annotations = map(reader.value()?)?,
-                code::PROPERTIES => all.properties = list(section, reader.value()?)?,
-                code::APPLICATION_PROPERTIES => all.application_properties = map(reader.value()?)?,
-                _ if is_body => all.add_part(section, start, &mut reader)?,
+                code::HEADER => sections.header = list(section, reader.value()?)?,
+                code::MESSAGE_ANNOTATIONS => sections.annotations = map(reader.value()?)?,
+                code::PROPERTIES => sections.properties = list(section, reader.value()?)?,
+                code::APPLICATION_PROPERTIES => {
+                    sections.application_properties = map(reader.value()?)?
+                }
+                _ if is_body => sections.add_part(section, start, &mut reader)?,
                 _ => drop(reader.skip()?),
             }
         }
-        Ok(all)
+        Ok(sections)
     }
 
     /// What a value section holds, or the list of the first sequence section.

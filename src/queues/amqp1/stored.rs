@@ -31,12 +31,14 @@ pub fn keep(message: &mut Message, payload: &Bytes, cuts: &[Range<usize>]) {
         kept.put_u32(cut.start as u32);
         kept.put_u32(cut.len() as u32);
     }
+
     let mut position = 0;
     for cut in cuts {
         kept.extend_from_slice(&payload[position..cut.start]);
         position = cut.end;
     }
     kept.extend_from_slice(&payload[position..]);
+
     match cuts {
         [] => {}
         [one] => message.body = payload.slice(one.clone()),
@@ -46,6 +48,7 @@ pub fn keep(message: &mut Message, payload: &Bytes, cuts: &[Range<usize>]) {
                 .into()
         }
     }
+
     message
         .properties
         .headers
@@ -62,6 +65,7 @@ pub fn restore(message: &Message) -> Option<Sections> {
     let mut kept = kept.strip_prefix(&[VERSION])?;
     let count = kept.try_get_u32().ok()? as usize;
     let (mut cuts, mut rest) = kept.split_at_checked(count.checked_mul(8)?)?;
+
     let mut body = if count == 0 { &[] } else { &message.body[..] };
     let mut payload = Vec::with_capacity(rest.len() + body.len());
     while !cuts.is_empty() {
@@ -71,6 +75,7 @@ pub fn restore(message: &Message) -> Option<Sections> {
         payload.extend_from_slice(body.split_off(..length)?);
     }
     payload.extend_from_slice(rest);
+
     Sections::read(payload.into())
         .ok()
         .filter(|_| body.is_empty())

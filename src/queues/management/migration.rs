@@ -14,11 +14,11 @@ use crate::resources::{accounts, bindings, parameters, topology};
 /// The definitions as the API exports them, with ids and positions. The arguments keep their types,
 /// as in `messages/exact.rs`.
 pub fn exported_definitions(export: &Export) -> String {
-    let all = export.queues();
+    let queues = export.queues();
     json!({
-        "vhosts": Json::from_iter(all.vhosts().map(|(name, spec)| merged(accounts::vhost_json(name, spec), contents(export, name)))),
-        "users": Json::from_iter(all.users().map(|(name, user)| accounts::user_json(name, user))),
-        "global_parameters": parameters::stored_globals(all),
+        "vhosts": Json::from_iter(queues.vhosts().map(|(name, spec)| merged(accounts::vhost_json(name, spec), contents(export, name)))),
+        "users": Json::from_iter(queues.users().map(|(name, user)| accounts::user_json(name, user))),
+        "global_parameters": parameters::stored_globals(queues),
     })
     .to_string()
 }
@@ -32,7 +32,7 @@ pub fn add_messages(export: &mut Export, queue: u64, response: &str) -> Result<(
     {
         let mut message = exact::message_of(Fields(entry)).map_err(|error| error.to_string())?;
         if entry["has_sections"] == true {
-            // The export only counts this header.
+            // The export only counts the messages with this header, so its value doesn't matter.
             message
                 .properties
                 .headers
@@ -53,6 +53,7 @@ pub fn add_messages(export: &mut Export, queue: u64, response: &str) -> Result<(
 fn contents(export: &Export, vhost: &Name) -> Json {
     let all = export.queues();
     let of_shovels = SortedSet::from_iter(all.shovel_queues());
+
     let exchanges = all.exchanges(vhost).map(|exchange| {
         let more = json!({
             "arguments": exact::table_json(&exchange.spec.arguments),
@@ -60,6 +61,7 @@ fn contents(export: &Export, vhost: &Name) -> Json {
         });
         merged(topology::exchange_definition(vhost, &exchange), more)
     });
+
     let queues = all.queues(vhost).map(|queue| {
         let id = export.queue_id(vhost, queue.name);
         let (topic_id, positions) = id.and_then(|id| export.positions(id)).unwrap_or_default();
@@ -75,6 +77,7 @@ fn contents(export: &Export, vhost: &Name) -> Json {
         });
         merged(topology::queue_definition(vhost, &queue), more)
     });
+
     let bindings = all.bindings(vhost).map(|(source, binding)| {
         let more = json!({
             "arguments": exact::table_json(&binding.arguments),
@@ -83,6 +86,7 @@ fn contents(export: &Export, vhost: &Name) -> Json {
         });
         merged(bindings::binding_definition(vhost, source, binding), more)
     });
+
     let permissions = all.permissions(vhost).map(|(user, permission)| {
         let [configure, write, read] = [Access::Configure, Access::Write, Access::Read]
             .map(|access| permission.pattern(access));
@@ -92,6 +96,7 @@ fn contents(export: &Export, vhost: &Name) -> Json {
         .policies(vhost)
         .map(|(name, policy)| accounts::policy_json(vhost, name, policy));
     let parameters = all.parameters(vhost);
+
     json!({
         "exchanges": Json::from_iter(exchanges),
         "queues": Json::from_iter(queues),

@@ -1,11 +1,11 @@
-//! The value of an expression for one message. A truth of `None` is unknown.
+//! Evaluates an expression for one message, in three-valued logic: a truth of `None` is unknown.
 
 use std::cmp::Ordering;
 
 use crate::expression::{Expression, Relation};
 use crate::{BYTES_MAX, Operand};
 
-/// So many bytes of a string cost one step.
+/// This many bytes of a string cost one step.
 const STEP_BYTES: usize = 64;
 
 /// The state of one evaluation, which counts its steps.
@@ -59,7 +59,7 @@ impl<'a> Evaluation<'a, '_> {
                 self.steps += list.len();
                 Some(list.iter().any(|item| *item == text))
             }
-            // Only SQL has it, which is evaluated in its own module.
+            // Only the SQL dialect has this expression, and its own module evaluates it.
             Expression::Among(..) => None,
             Expression::Not(inner) => self.truth(inner).map(|is| !is),
             Expression::And(parts) => decide(false, parts.iter().map(|part| self.truth(part))),
@@ -128,6 +128,7 @@ fn compute<'a>(sign: u8, left: &Operand, right: &Operand) -> Option<Operand<'a>>
         let is_known = !matches!(right, Operand::Null | Operand::Other) && text.len() <= BYTES_MAX;
         return is_known.then(|| Operand::Text(format!("{text}{right}").into()));
     }
+
     if let (b'+' | b'-' | b'*', Some(one), Some(other)) = (sign, left.integer(), right.integer()) {
         let result = match sign {
             b'+' => one.wrapping_add(other),
@@ -143,6 +144,7 @@ fn compute<'a>(sign: u8, left: &Operand, right: &Operand) -> Option<Operand<'a>>
             Operand::Int(result as i32)
         });
     }
+
     let one = left.double()?;
     let other = right.double()?;
     Some(Operand::Double(match sign {

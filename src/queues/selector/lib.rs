@@ -27,12 +27,12 @@ use expression::Expression;
 pub const CONVERTING: &str = "convert_string_expressions:";
 /// The most bytes of a selector.
 pub const BYTES_MAX: usize = 64 << 10;
-/// The most operators and parentheses within each other. A row of `AND` or `OR` counts as one.
+/// The limit on the nesting of operators and parentheses. A chain of `AND` or `OR` counts as one.
 pub const DEPTH_MAX: usize = 100;
 /// The most steps for one message. Beyond them `LIKE` is unknown.
 pub const STEPS_MAX: usize = 10_000_000;
 
-/// Why a text is no selector.
+/// Why a text is not a valid selector.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invalid(pub String);
 

@@ -17,8 +17,8 @@ enum Piece {
 pub(crate) struct Pattern(Vec<Piece>);
 
 impl Pattern {
-    /// Without `escapes_all`, the escape is an ordinary character before anything but `_`, `%` and
-    /// itself.
+    /// Parses a pattern. Without `escapes_all`, the escape character is an ordinary one unless `_`,
+    /// `%` or another escape character follows it.
     pub fn new(text: &str, escape: Option<char>, escapes_all: bool) -> Self {
         let mut pieces = Vec::new();
         let mut chars = text.chars().peekable();

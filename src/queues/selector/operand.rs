@@ -70,7 +70,7 @@ impl Operand<'_> {
         }
     }
 
-    /// A text as a value of this one's type.
+    /// Parses a text as a value of the same type as `self`.
     fn parse_alike(&self, text: &str) -> Option<Self> {
         Some(match self {
             Self::Bool(_) => Self::Bool(text.eq_ignore_ascii_case("true")),

@@ -26,10 +26,10 @@ type Rule = fn(&mut Parser) -> Parsed;
 /// A recursive-descent parser for selectors.
 pub(crate) struct Parser<'a> {
     source: &'a str,
-    /// The next one is the last.
+    /// The remaining tokens with their positions, in reverse order, so that `pop` gives the next.
     tokens: Vec<(Token, usize)>,
     depth: usize,
-    /// The rule of SQL for what `AND` joins. `None` in a selector.
+    /// In the SQL dialect, the rule for the operands of `AND`. `None` in a JMS selector.
     sql: Option<Rule>,
 }
 
@@ -65,6 +65,7 @@ impl Parser<'_> {
         )
     }
 
+    /// Parses one or more operands that are joined by the keyword `word`.
     fn row(
         &mut self,
         word: &str,
@@ -144,7 +145,7 @@ impl Parser<'_> {
         }
     }
 
-    /// The right side of an order.
+    /// Parses the right side of `<`, `<=`, `>` or `>=`, or a bound of `BETWEEN`.
     fn bound(&mut self, height: &mut usize) -> Result<Expression, Invalid> {
         let bound = self.sum()?;
         *height = bound.1.max(*height);
@@ -297,7 +298,7 @@ impl Parser<'_> {
         ))
     }
 
-    /// `below`: the height of its highest operand.
+    /// Makes a node, unless the tree gets too deep. `below` is the height of its highest operand.
     pub fn node(&self, expression: Expression, below: usize) -> Parsed {
         if below < DEPTH_MAX {
             Ok((expression, below + 1))

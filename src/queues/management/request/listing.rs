@@ -15,12 +15,13 @@ const PAGE_SIZE_MAX: usize = 500;
 /// The most columns of a query, and the most levels of each.
 const COLUMNS_MAX: usize = 100;
 
-/// The response for one thing, or for a list in its default order.
-pub fn respond(found: Json, url: &Url) -> Reply {
+/// The response for one object, or for a list that is given in its default order.
+pub fn respond(json: Json, url: &Url) -> Reply {
     let columns = columns(url, "columns")?;
-    let Json::Array(mut items) = found else {
-        return Ok(Response::json(200, &selected(found, &columns)));
+    let Json::Array(mut items) = json else {
+        return Ok(Response::json(200, &selected(json, &columns)));
     };
+
     for path in self::columns(url, "sort")?.iter().rev() {
         sort_short(&mut items, |one, other| {
             compare(at(one, path), at(other, path)).is_lt()
@@ -66,12 +67,14 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
             reason,
         ));
     };
+
     let total = items.len();
     if let Some(name) = url.get("name") {
         let names = Vec::from_iter(items.iter().map(|item| item["name"].as_str().unwrap_or("")));
         let mut found = search(&names, name, url.is_true("use_regex"))?.into_iter();
         items.retain(|_| found.next() == Some(true));
     }
+
     let filtered = items.len();
     let skipped = (page as usize - 1).saturating_mul(size);
     if skipped > filtered {
@@ -90,7 +93,7 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
     }))
 }
 
-/// Whether each name has this text or expression, in any case.
+/// For each name, whether it contains this text or expression, ignoring case.
 fn search(names: &[&str], wanted: &str, is_regex: bool) -> Reply<Vec<bool>> {
     if !is_regex {
         let wanted = wanted.to_ascii_lowercase();
@@ -99,7 +102,7 @@ fn search(names: &[&str], wanted: &str, is_regex: bool) -> Reply<Vec<bool>> {
             .map(|name| name.to_ascii_lowercase().contains(&wanted))
             .collect());
     }
-    // As in RabbitMQ, an expression that is being typed matches nothing.
+    // As in RabbitMQ, an invalid expression matches nothing. The user may still be typing it.
     let Ok(pattern) = Pattern::new(&format!("(?i){wanted}")) else {
         return Ok(vec![false; names.len()]);
     };

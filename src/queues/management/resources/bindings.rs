@@ -50,7 +50,7 @@ pub fn from(call: &Call, vhost: &str, source: &str) -> Reply<Json> {
     })
 }
 
-/// From any source.
+/// The bindings to a destination, from any source.
 pub fn to(call: &Call, ends: &Ends) -> Reply<Json> {
     Ok(found(call, ends)?
         .iter()

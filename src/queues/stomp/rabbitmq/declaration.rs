@@ -52,6 +52,7 @@ pub fn queue_spec(frame: &Frame, destination: &Destination) -> Result<QueueSpec,
             _ => {}
         }
     }
+
     let durable = durable.ok_or_else(|| {
         Refusal::unparsable("The headers durable and persistent must be true or false")
     })?;
@@ -66,6 +67,7 @@ pub fn queue_spec(frame: &Frame, destination: &Destination) -> Result<QueueSpec,
             arguments.set(name, Value::I64(number));
         }
     }
+
     let [exclusive, auto_delete] = [exclusive, auto_delete].map(|given| given.unwrap_or(!durable));
     Ok(QueueSpec {
         durable,
@@ -134,6 +136,7 @@ pub fn is_durable(frame: &Frame) -> bool {
 pub fn subscription_queue(frame: &Frame, key: &str) -> Option<String> {
     frame.text("x-queue-name").or_else(|| {
         let id = frame.header("id").filter(|_| is_durable(frame))?;
+        // The tags are 131: version, 104: tuple (of 2), 106: empty list, 107: string.
         let mut term = vec![131, 104, 2];
         for text in [key.as_bytes(), id] {
             match text.len() as u16 {

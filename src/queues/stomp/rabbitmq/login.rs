@@ -51,6 +51,7 @@ impl Login {
                 "You must log in using CONNECT first",
             ));
         }
+
         let accepted = frame.text("accept-version").unwrap_or_else(|| "1.0".into());
         let version = Version::ALL
             .into_iter()
@@ -62,6 +63,7 @@ impl Login {
             headers::trim(&mut frame);
         }
         let [sends, wants] = heartbeats(&frame)?.map(|ms| if self.is_in_process { 0 } else { ms });
+
         self.attempts += 1;
         self.open(&frame, version, id, queues).map_err(|body| {
             let may_try_again = self.attempts < ATTEMPTS_MAX && body != faults::REFUSAL;
@@ -72,14 +74,16 @@ impl Login {
                 refusal.fatal()
             }
         })?;
+
         link.end_handshake();
-        // RabbitMQ looks at the socket once in each interval, and closes it after two to three
-        // silent ones.
+        // RabbitMQ checks the socket once in each interval, and closes it after two to three silent
+        // intervals.
         link.set_heartbeats(
             Duration::from_millis(wants / 2),
             Duration::from_millis(3 * sends),
         );
         queues.set_tuning(id, Tuning::new(1, 0, Duration::from_millis(sends)));
+
         let session = queues.generate_name("session-");
         let release = RabbitMqVersion::of(queues).release();
         let head = |frame: &mut Writer| {

@@ -8,7 +8,8 @@ use crate::types::Value;
 pub(super) const HEADER: &str = "x-death";
 pub(super) const ANNOTATION: &str = "x-opt-deaths";
 
-/// `None` if the header does not list deaths, since any client can send one.
+/// Converts `x-death` to the annotation. `None` if it isn't a list of deaths, which can happen
+/// because any client can send this header.
 pub(super) fn annotation(header: &Field) -> Option<Value> {
     let Field::Array(deaths) = header else {
         return None;
@@ -61,7 +62,7 @@ fn map(death: &Field) -> Option<Value> {
     ))
 }
 
-/// For a dead letter that a client publishes again.
+/// Converts the annotation back to `x-death`, for a dead letter that a client publishes again.
 pub(super) fn header(annotation: &Value) -> Option<Field> {
     let Value::Array(deaths) = annotation else {
         return None;

@@ -12,11 +12,10 @@ use crate::sections::{Sections, header, property};
 use crate::stored;
 use crate::types::{Value, code};
 
-/// The most bytes outside a body, both as they were sent and as 0-9-1 writes them. There they must
-/// fit a frame of 128 KiB, with the headers of deaths and of `modified`.
+/// The most bytes outside a body, both as they were sent and as AMQP 0-9-1 writes them. In 0-9-1
+/// they must fit a frame of 128 KiB, together with the headers that deaths and `modified` add.
 pub(super) const PROPERTIES_BYTES_MAX: usize = 100 << 10;
-/// The most annotations and application properties together. Tables are searched from their
-/// beginning.
+/// The most annotations and application properties together, because tables are searched linearly.
 pub(super) const ENTRIES_MAX: usize = 1024;
 
 /// The message, without an exchange and a routing key. A bad `x-cc` or `user-id` is an
@@ -30,9 +29,11 @@ pub fn to_queues(sections: &Sections) -> Result<Message, Error> {
         properties: properties(sections)?,
         ..Message::default()
     };
+
     let mut written = Vec::with_capacity(256);
     codec::write_properties(&mut written, &message.properties);
     check_size(written.len())?;
+
     let cuts = if first.code == code::DATA {
         Vec::from_iter(sections.parts.iter().map(|part| part.content.clone()))
     } else {
@@ -43,8 +44,8 @@ pub fn to_queues(sections: &Sections) -> Result<Message, Error> {
     Ok(message)
 }
 
-/// The headers for the annotations of the outcome `modified`. Those that lose their type are
-/// followed by their encoding.
+/// The headers for the annotations of the outcome `modified`. If a header loses its annotation's
+/// type, a reserved header keeps the original encoding.
 pub fn modified(all: &Value) -> Table {
     let mut headers = annotations(all);
     for (key, value) in all.entries() {
@@ -74,7 +75,7 @@ fn annotations(annotations: &Value) -> Table {
         let is_internal = name.starts_with(b"x-basic-")
             || [CC, EXCHANGE, ROUTING_KEY, deaths::HEADER]
                 .iter()
-                .any(|own| name == own);
+                .any(|reserved| name == reserved);
         if name == deaths::ANNOTATION {
             headers
                 .0
@@ -163,6 +164,7 @@ pub(super) fn headers(sections: &Sections) -> Table {
         }
     };
     add("CC".into(), sections.annotations.get(CC).and_then(field));
+
     for (name, at) in [
         ("x-message-id", property::MESSAGE_ID),
         ("x-correlation-id", property::CORRELATION_ID),
@@ -175,8 +177,9 @@ pub(super) fn headers(sections: &Sections) -> Table {
             _ => {}
         }
     }
+
     for (key, value) in sections.application_properties.entries() {
-        // The queues would route by a list with one of these names.
+        // Skip a list named CC or BCC, because the queues would route by it.
         let is_list = matches!(value, Value::List(_) | Value::Array(_));
         if let Some(name) = name(key).filter(|name| !is_list || name != "CC" && name != "BCC") {
             add(name, field(value));
@@ -201,7 +204,8 @@ fn reply_to(address: &Bytes) -> Option<Bytes> {
     (name.len() <= SHORT_BYTES_MAX).then_some(name)
 }
 
-/// It is never left out, because the queues must check what a consumer will see.
+/// The `user-id`. An invalid one is refused instead of omitted, because the queues must check what
+/// a consumer will see.
 pub(super) fn user_id(sections: &Sections) -> Result<Option<Bytes>, Error> {
     match sections.properties.get(property::USER_ID) {
         Value::Null => Ok(None),

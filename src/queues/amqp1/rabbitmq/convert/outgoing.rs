@@ -13,9 +13,11 @@ use crate::types::{Fields, Reader, Value, code};
 
 /// RabbitMQ does not test whether a longer header is UTF-8, and sends it as a binary.
 const STRING_BYTES_MAX: usize = 4096;
-/// Other protocols allow so many headers that a search for each one's name would stop the server.
+/// Only this many headers are checked for duplicates. Other protocols allow so many that a search
+/// for each name would stall the server.
 const SEARCHED_HEADERS_MAX: usize = 2 * incoming::ENTRIES_MAX;
-/// Each of these needs such a search, and a Kafka client can write any number of them.
+/// The most `TYPED` headers that are read. Each needs such a search, and a Kafka client can write
+/// any number of them.
 const TYPED_HEADERS_MAX: usize = 256;
 
 /// The payload of a transfer.
@@ -47,7 +49,8 @@ pub fn bare_properties(message: &Message) -> (Fields, Value) {
     }
 }
 
-/// ActiveMQ's dialect stores sections too, but checks neither `user-id` nor the number of entries.
+/// The sections that the sender has sent, if this dialect would accept them. ActiveMQ's dialect
+/// stores sections too, but checks neither `user-id` nor the number of entries.
 fn original(message: &Message) -> Option<Sections> {
     stored::restore(message).filter(|sections| {
         let is_checked = |id: Option<Bytes>| id.is_none() || id == message.properties.user_id;
@@ -78,27 +81,29 @@ fn header(delivery: &Delivery, has_died: bool) -> Value {
     Value::composite(code::HEADER, fields)
 }
 
-/// The sender's own annotations, and each header with `x-` that its sections do not explain.
+/// The sender's own annotations, and each `x-` header that did not come from its sections.
 fn annotations(delivery: &Delivery, sections: Option<&Sections>) -> Value {
     let message = &*delivery.message;
     let mut all =
         sections.map_or_else(Vec::new, |sections| sections.annotations.entries().to_vec());
+
     let mut sent = None;
     for (at, (name, field)) in headers(message).iter().enumerate() {
         let Some((key, value)) = annotation(name, field) else {
             continue;
         };
-        let is_own = |sections| {
+        let is_from_sender = |sections| {
             sent.get_or_insert_with(|| incoming::headers(sections))
                 .get(name)
                 == Some(field)
         };
         if at >= SEARCHED_HEADERS_MAX {
             all.push((Value::Symbol(key), value));
-        } else if !sections.is_some_and(is_own) {
+        } else if !sections.is_some_and(is_from_sender) {
             replace(&mut all, key, value);
         }
     }
+
     let mut set = |name, value| replace(&mut all, name, value);
     for (name, value) in typed(message) {
         set(name, value);
@@ -119,6 +124,7 @@ fn annotations(delivery: &Delivery, sections: Option<&Sections>) -> Value {
     {
         set(BASIC_TYPE.into(), Value::String(utf8(kind)));
     }
+
     set(EXCHANGE.into(), Value::string(&*message.exchange));
     set(
         ROUTING_KEY.into(),
@@ -144,7 +150,8 @@ fn typed(message: &Message) -> impl Iterator<Item = (Bytes, Value)> {
     })
 }
 
-/// A sender may have used the name twice, or as a string.
+/// Sets an annotation. It removes all entries with this name, because a sender may have used it
+/// twice, or as a string instead of a symbol.
 fn replace(all: &mut Vec<(Value, Value)>, name: Bytes, value: Value) {
     all.retain(|(other, _)| other.as_text() != Some(&name));
     all.push((Value::Symbol(name), value));
@@ -171,7 +178,7 @@ fn headers(message: &Message) -> &[(Bytes, Field)] {
         .map_or(&[], |headers| &headers.0)
 }
 
-/// For a message of another protocol.
+/// Writes the bare message for a message from another protocol.
 fn write_bare(message: &Message, to: &mut Vec<u8>) {
     let properties = properties(&message.properties);
     if (0..=property::GROUP_ID).any(|at| *properties.get(at) != Value::Null) {
@@ -181,7 +188,9 @@ fn write_bare(message: &Message, to: &mut Vec<u8>) {
     if !application_properties.entries().is_empty() {
         Value::described(code::APPLICATION_PROPERTIES, application_properties).write(to);
     }
-    // With any section before the body, a publisher could claim a `user-id` that was not checked.
+
+    // Pass an encoded body on only if it has no section before the body. Otherwise a publisher
+    // could claim a `user-id` that was not checked.
     let is_encoded = message
         .properties
         .kind

@@ -17,15 +17,15 @@ use crate::types::{Value, code};
 /// What a source's filters ask for.
 #[derive(Debug, Default)]
 pub struct Filters {
-    /// Those of a stream's consumer in 0-9-1.
+    /// The equivalent arguments of a stream's consumer in AMQP 0-9-1.
     pub arguments: Table,
     /// The entries of the filter set in the answer.
     pub in_effect: Vec<(Value, Value)>,
     pub matcher: Option<Arc<dyn MessageFilter>>,
 }
 
-/// Of two filters that exclude each other, the later one counts. SQL excludes the filters on
-/// properties.
+/// Reads a filter set. Of two filters that exclude each other, the later one counts. An SQL filter
+/// and the filters on properties exclude each other.
 pub fn read(filter_set: &Value) -> Filters {
     let mut filters = Filters::default();
     let mut by_properties = ByProperties::default();
@@ -50,6 +50,7 @@ pub fn read(filter_set: &Value) -> Filters {
             filters.in_effect.insert(0, (key.clone(), filter));
         }
     }
+
     filters.matcher = match by_sql {
         Some(by_sql) => Some(Arc::new(by_sql)),
         None if by_properties.is_empty() => None,

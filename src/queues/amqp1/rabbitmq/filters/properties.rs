@@ -13,10 +13,10 @@ use crate::types::{Fields, Value, code};
 
 /// The most fields of one filter, as in RabbitMQ.
 const FIELDS_MAX: usize = 16;
-/// Reading so many bytes of a message costs one step.
+/// Reading this many bytes of a message costs one step.
 const STEP_BYTES: usize = 64;
 
-/// A message must pass all tests.
+/// A filter on properties and application properties. A message must pass all its tests.
 #[derive(Default)]
 pub(super) struct ByProperties {
     properties: Vec<(usize, Test)>,
@@ -27,7 +27,7 @@ pub(super) struct ByProperties {
 enum Test {
     Prefix(Bytes),
     Suffix(Bytes),
-    /// Null equals any value.
+    /// The property must equal this value. Null matches any value.
     Equal(Value),
 }
 
