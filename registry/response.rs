@@ -8,7 +8,7 @@ use crate::record::Record;
 /// The result of a route's handler.
 pub type ApiResult<T = Response> = Result<T, ApiError>;
 
-/// An HTTP response, with the records that make the change it reports.
+/// An HTTP response, with the records that store the change that it reports.
 pub struct Response {
     pub status: u32,
     pub body: String,

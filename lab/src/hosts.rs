@@ -15,13 +15,14 @@ use crate::script::Cluster;
 /// The result of a command, or the reason why it is refused.
 pub type CommandResult<T = ()> = Result<T, Coded>;
 
+/// The loss rate of a link that is cut.
 pub const CUT_PERMILLE: u64 = 1000;
 
 /// The state of each broker's process, and the faults of the links between brokers.
 #[derive(Clone, Default)]
 pub struct Hosts {
     pub states: BTreeMap<BrokerId, Process>,
-    /// By sender and receiver; only those with a fault.
+    /// The links that have a fault, by sender and receiver.
     pub links: BTreeMap<(BrokerId, BrokerId), Impairment>,
 }
 
@@ -58,7 +59,7 @@ impl Hosts {
                 .config_of(id)
                 .map_err(|error| Coded::other(error.to_string()))?,
         );
-        self.set(lab, id, Process::Running);
+        self.set_state(lab, id, Process::Running);
         Ok(())
     }
 
@@ -89,7 +90,7 @@ impl Hosts {
                     id
                 ));
             }
-            // The storage stays, because the invariants may still count on what it has.
+            // The storage is kept, because the invariant checks may still need to read it.
             (Crashed | Stopped, Removed) => {}
             (state, _) => {
                 return Err(coded!(
@@ -100,7 +101,7 @@ impl Hosts {
                 ));
             }
         }
-        self.set(lab, id, to);
+        self.set_state(lab, id, to);
         Ok(())
     }
 
@@ -140,7 +141,7 @@ impl Hosts {
         self.links.retain(|_, link| *link != Impairment::default());
     }
 
-    fn set(&mut self, lab: &mut ObservedWorld, id: BrokerId, state: Process) {
+    fn set_state(&mut self, lab: &mut ObservedWorld, id: BrokerId, state: Process) {
         self.states.insert(id, state);
         lab.recorder
             .note(Node::Broker(id), Vec::new(), FactKind::Process { state });

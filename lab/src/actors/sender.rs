@@ -16,12 +16,12 @@ use crate::observed::ObservedWorld;
 pub struct Sender {
     spec: Rc<ProducerSpec>,
     pub writer: RecordWriter,
-    last_at: Option<i32>,
+    last_sent_at: Option<i32>,
 }
 
 impl Sender {
     pub fn start(lab: &mut ObservedWorld, spec: Rc<ProducerSpec>) -> Self {
-        let given = spec
+        let bootstrap_ids = spec
             .bootstrap
             .as_ref()
             .map(|brokers| brokers.iter().map(|id| BrokerId(id.0)).collect());
@@ -34,22 +34,25 @@ impl Sender {
             linger: duration(spec.linger_ms.0),
             batch_bytes: spec.batch_bytes.0 as usize,
             delivery_timeout: duration(spec.timeout_ms.0),
-            ..producer_options(&spec.client, given.unwrap_or_else(|| lab.world.ids()))
+            ..producer_options(
+                &spec.client,
+                bootstrap_ids.unwrap_or_else(|| lab.world.ids()),
+            )
         };
         Self {
             writer: RecordWriter::new(lab, spec.acks, options),
             spec,
-            last_at: None,
+            last_sent_at: None,
         }
     }
 
     pub fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         if status.has_more()
             && self
-                .last_at
+                .last_sent_at
                 .is_none_or(|at| at + status.pace_ms <= lab.now())
         {
-            self.last_at = Some(lab.now());
+            self.last_sent_at = Some(lab.now());
             let key = self
                 .spec
                 .keys
@@ -59,6 +62,7 @@ impl Sender {
                 .cloned();
             self.send(lab, status, key, Content::Plain);
         }
+
         self.writer.act(lab);
         if status.state == Process::Stopping && self.writer.is_idle() {
             status.state = Process::Stopped;
@@ -78,6 +82,7 @@ impl Sender {
                 .below(lab.ledger.partitions_of(&self.spec.topic).count().max(1) as u64)
                 as i32
         });
+
         status.done += 1;
         let earlier = lab
             .ledger

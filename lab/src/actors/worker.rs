@@ -1,4 +1,5 @@
-//! A program in a share group. It accepts each record that it has processed, and releases poison.
+//! A program in a share group. It accepts each record that it has processed, and releases a poison
+//! record for another delivery.
 
 use std::rc::Rc;
 
@@ -19,7 +20,7 @@ pub struct Worker {
     pub kafka_client: KafkaClient<ShareConsumer>,
     pub processor: Processor,
     awaited: Option<CallId>,
-    /// It waits for its outputs to be stored.
+    /// A processed task that waits until its outputs are stored.
     finished: Option<Task>,
     is_closed: bool,
 }
@@ -34,9 +35,10 @@ impl Worker {
             strict_limit: true,
             fetch_wait: duration(FETCH_WAIT_MS),
             create_topics: false,
-            // So that a slow worker loses its record, as with Java's client.
+            // Locks are not renewed, so that a slow worker loses its record, as with Java's client.
             extends_locks: false,
         });
+
         let mut kafka_client = KafkaClient::new(spec.client.clone(), consumer);
         kafka_client.call(lab, ShareCall::Subscribe(vec![(*spec.topic).into()]));
         kafka_client.call(lab, ShareCall::Start);
@@ -50,13 +52,14 @@ impl Worker {
     }
 
     pub fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
-        self.listen(lab, status);
+        self.handle_notifications(lab, status);
         if self.finished.is_none() {
             self.finished = self.processor.work(lab, status);
         }
         if !self.processor.flush(lab, status) {
             return;
         }
+
         if let Some(task) = self.finished.take() {
             let outcome = if task.is_poison {
                 Outcome::Release
@@ -71,6 +74,7 @@ impl Worker {
                 },
             );
         }
+
         if self.awaited.is_some() || !self.processor.tasks.is_empty() {
             return;
         }
@@ -78,6 +82,7 @@ impl Worker {
             status.state = Process::Stopped;
             return;
         }
+
         self.is_closed = status.state == Process::Stopping;
         let poll = ShareCall::Poll {
             records_max: self.processor.spec.batch.0 as usize,
@@ -93,7 +98,7 @@ impl Worker {
         ));
     }
 
-    fn listen(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
+    fn handle_notifications(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         while let Some(notification) = self.kafka_client.next(lab) {
             if let ClientNotification::Reply(call, _) = &notification {
                 self.awaited.take_if(|awaited| awaited == call);

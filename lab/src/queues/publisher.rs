@@ -1,6 +1,6 @@
-//! A program that publishes numbered messages at a steady pace, while it is connected. With
-//! confirms, or receipts, it keeps each message until its confirm, and publishes what is left again
-//! on its next connection.
+//! A program that publishes numbered messages at a steady pace while it is connected. With confirms
+//! or receipts, it keeps each message until it is confirmed, and publishes the unconfirmed ones
+//! again on its next connection.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -25,18 +25,18 @@ pub struct Publisher {
     last_at: Option<i32>,
     /// What is to be published next, each with the fact that asks for it.
     drafts: VecDeque<(Option<Name>, Content, FactId)>,
-    /// By their delivery tags, or the ids of their receipts.
+    /// The unconfirmed messages, by their delivery tags or the ids of their receipts.
     unconfirmed: BTreeMap<u64, Outgoing>,
     last_tag: u64,
 }
 
-/// A message, before a protocol has given it its form.
+/// A message to publish, independent of the protocol.
 #[derive(Clone)]
 pub struct Outgoing {
     number: i32,
     /// Its position among those of its publisher.
     pub index: usize,
-    /// Empty for none.
+    /// The routing key, which may be empty.
     pub key: Name,
     pub body: String,
     pub is_poison: bool,
@@ -64,10 +64,11 @@ impl Publisher {
         self.drafts.push_back((key, content, cause));
     }
 
-    /// `server_end` is the fact of the server's last end.
+    /// Handles an event of the connection. `server_end` is the fact with which the server last
+    /// ended.
     pub fn hear(
         &mut self,
-        to: &mut Recorder,
+        recorder: &mut Recorder,
         ledger: &mut Ledger,
         via: &mut Connection,
         connection_event: ConnectionEvent,
@@ -81,7 +82,7 @@ impl Publisher {
                     via.send(&methods::confirm_select());
                 }
                 for message in std::mem::take(&mut self.unconfirmed).into_values() {
-                    ledger.republish(to, &self.spec.client, message.number, server_end);
+                    ledger.republish(recorder, &self.spec.client, message.number, server_end);
                     self.publish(via, message);
                 }
             }
@@ -99,21 +100,21 @@ impl Publisher {
                     .unconfirmed
                     .extract_if(first..=delivery_tag, |_, _| true)
                 {
-                    ledger.confirm(to, &self.spec.client, number);
+                    ledger.confirm(recorder, &self.spec.client, number);
                 }
             }
             ConnectionEvent::Frame(receipt) => {
                 let tag = receipt.text("receipt-id").and_then(|id| id.parse().ok());
                 if let Some(message) = tag.and_then(|tag| self.unconfirmed.remove(&tag)) {
-                    ledger.confirm(to, &self.spec.client, message.number);
+                    ledger.confirm(recorder, &self.spec.client, message.number);
                 }
             }
             ConnectionEvent::Refused(_) => self.is_open = false,
             ConnectionEvent::Closed => {
                 self.is_open = false;
-                // It may have published between the server's end and now.
+                // The publisher may have sent messages between the server's end and now.
                 if let Some(end) = server_end {
-                    ledger.cut_off(to, Some(&self.spec.client), end);
+                    ledger.cut_off(recorder, Some(&self.spec.client), end);
                 }
             }
         }
@@ -121,18 +122,21 @@ impl Publisher {
 
     pub fn act(
         &mut self,
-        to: &mut Recorder,
+        recorder: &mut Recorder,
         ledger: &mut Ledger,
         via: &mut Connection,
         status: &mut Status,
     ) {
         if self.is_open
             && status.has_more()
-            && self.last_at.is_none_or(|at| at + status.pace_ms <= to.now)
+            && self
+                .last_at
+                .is_none_or(|at| at + status.pace_ms <= recorder.now)
         {
-            self.last_at = Some(to.now);
+            self.last_at = Some(recorder.now);
             self.send(None, Content::Plain, status.changed);
         }
+
         while self.is_open
             && let Some((key, content, cause)) = self.drafts.pop_front()
         {
@@ -141,7 +145,7 @@ impl Publisher {
             let key = key
                 .or_else(|| keys.get(index % keys.len().max(1)).cloned())
                 .unwrap_or_else(|| Name::of(""));
-            let number = ledger.publish(to, &self.spec, index, key.clone(), cause);
+            let number = ledger.publish(recorder, &self.spec, index, key.clone(), cause);
             let body = ledger.body_of(number);
             let is_poison = content == Content::Poison;
             status.done += 1;
@@ -156,6 +160,7 @@ impl Publisher {
                 },
             );
         }
+
         if status.state == Process::Stopping && self.is_idle() {
             status.state = Process::Stopped;
         }

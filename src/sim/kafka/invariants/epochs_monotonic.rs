@@ -11,9 +11,11 @@ use super::{Checked, FaultyStorage, LogView, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct EpochsMonotonic {
+    /// Each broker's last quorum epoch, with the incarnation that had it.
     quorum: BTreeMap<BrokerId, (u64, LeaderEpoch)>,
     /// The newest state that each broker has stored.
     stored: BTreeMap<BrokerId, QuorumState>,
+    /// Each replica's last leader epoch, with the incarnation that had it.
     partitions: BTreeMap<(BrokerId, LogId), (u64, LeaderEpoch)>,
 }
 
@@ -26,17 +28,19 @@ impl EpochsMonotonic {
         storage: &FaultyStorage,
     ) -> Checked {
         let stored = storage.quorum_state();
-        let known = self.stored.entry(broker).or_insert(stored);
+        let last_stored = self.stored.entry(broker).or_insert(stored);
         // A node votes once in an epoch, and never changes that vote.
-        let voted_again = stored.epoch == known.epoch
-            && known.voted_for.is_some()
-            && stored.voted_for != known.voted_for;
-        if stored.epoch < known.epoch || voted_again {
+        let voted_again = stored.epoch == last_stored.epoch
+            && last_stored.voted_for.is_some()
+            && stored.voted_for != last_stored.voted_for;
+        if stored.epoch < last_stored.epoch || voted_again {
             return violation(format!(
-                "broker {broker} had stored {known:?}, and now {stored:?}"
+                "broker {broker} had stored {last_stored:?}, and now {stored:?}"
             ));
         }
-        *known = stored;
+        *last_stored = stored;
+
+        // After a restart, a broker may fall back to the epoch that it has stored.
         let last = self.quorum.entry(broker).or_insert((incarnation, epoch));
         let floor = if last.0 == incarnation {
             last.1

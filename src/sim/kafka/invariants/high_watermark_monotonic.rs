@@ -22,12 +22,16 @@ impl HighWatermarkMonotonic {
     }
 
     pub(super) fn check(&mut self, view: &LogView<'_>) -> Checked {
-        let now = (
+        let current = (
             view.incarnation,
             view.high_watermark,
             view.log.log_start_offset(),
         );
-        let last = self.last.insert((view.broker, view.id), now).unwrap_or(now);
+        let last = self
+            .last
+            .insert((view.broker, view.id), current)
+            .unwrap_or(current);
+
         // An empty follower goes back to the beginning of the batch that has its leader's log
         // start.
         let is_at_start = view.leads.is_none()

@@ -33,12 +33,14 @@ impl NoStaleLeaders {
             .into_iter()
             .filter(|other| *other != id)
             .collect();
+
         for tp in broker.replicas().hosted() {
             let replicas = broker.replicas();
             let incarnation = world.incarnation(id);
             let (Some(status), Some(log)) = (replicas.status(tp), replicas.log(tp)) else {
                 continue;
             };
+
             let newest = others.iter().filter_map(|other| {
                 let image = world.broker(*other)?.image();
                 Some(

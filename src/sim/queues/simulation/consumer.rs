@@ -1,6 +1,6 @@
-//! A client that reads one queue. Each of its channels does so in another way: with a prefetch,
-//! with gets or without acks, and in transactions or not. It acknowledges, requeues and rejects in
-//! any order, closes its channel, and crashes.
+//! A client that reads one queue. Each channel that it opens draws how it reads: with a prefetch,
+//! with gets or without acks, and in transactions or not. The client acknowledges, requeues and
+//! rejects in any order, closes its channel, and crashes.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,8 @@ pub(super) struct Consumer {
     reader: Option<Reader>,
     uses_gets: bool,
     uses_transactions: bool,
-    /// What it has settled since the last reply that says so.
+    /// The messages that it has settled, until a later reply shows that the server has handled
+    /// that.
     settled: Vec<(Number, Outcome)>,
 }
 
@@ -57,6 +58,7 @@ impl Consumer {
         let is_draining = *phase == Phase::Drain;
         let only_acks =
             is_draining || checker.ledger.layout.queues[self.queue].kind == Kind::Stream;
+
         for _ in 0..=rng.below(3) {
             let tags: Vec<u64> = reader.held.keys().copied().collect();
             let Some(&last) = tags.last() else { break };
@@ -87,6 +89,7 @@ impl Consumer {
                 },
             };
             link.client.send(CHANNEL, &method);
+
             let range = if multiple { 0 } else { delivery_tag }..=delivery_tag;
             for (_, number) in reader
                 .held
@@ -125,6 +128,7 @@ impl Role for Consumer {
             true => pick(rng, &[1, 2, 5, 20, u16::from(is_stream)]),
             false => 50,
         };
+
         if self.uses_transactions {
             link.call(&Method::TxSelect);
         }
@@ -141,6 +145,7 @@ impl Role for Consumer {
             link.call(&methods::qos(prefetch));
             link.call(&methods::consume(&queue.name, no_ack, arguments));
         }
+
         self.reader = Some(Reader {
             channel: link.channel,
             server: link.server,
@@ -203,7 +208,9 @@ impl Role for Consumer {
             if self.uses_transactions {
                 link.call(&Method::TxCommit);
             } else if one_in(context.rng, 2) {
-                // Any reply would do. This prefetch is only for later consumers.
+                // Call any method with a reply, which shows that the server has handled the
+                // settlements. This prefetch only applies to later consumers, so it changes
+                // nothing.
                 link.call(&methods::qos(1));
             }
         }

@@ -154,7 +154,8 @@ pub(super) struct Ledger {
     pub(super) loaded_blocked: BTreeSet<ServerId>,
     /// The servers that have ended, or were asked to.
     pub(super) ended: BTreeSet<ServerId>,
-    /// For each queue, the last time that a consumer without acks lost deliveries in flight.
+    /// For each queue, the latest time at which a consumer without acks may have lost deliveries in
+    /// flight.
     pub(super) spilled_at: BTreeMap<usize, Instant>,
 }
 

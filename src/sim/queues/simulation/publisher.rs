@@ -28,12 +28,13 @@ pub(super) struct Publisher {
     pause_max_ms: u64,
     body_bytes: u64,
     large_bodies: u64,
-    /// By their numbers on the channel.
+    /// The unconfirmed messages, by their sequence numbers on the channel.
     unconfirmed: BTreeMap<u64, Number>,
     sent: u64,
     /// The messages whose commit was sent.
     committing: Vec<Number>,
-    /// True when it has published since the last fault.
+    /// True when it has published its one message after the last fault, which shows that the server
+    /// has recovered.
     has_probed: bool,
 }
 
@@ -67,23 +68,25 @@ impl Publisher {
         } else {
             0
         };
-        // A refusal would end a transaction with an error, and nobody would hear of it after a
-        // delay.
-        let takes = |queue: &Queue| {
+
+        // Avoid queues that may refuse a transacted or delayed message: a refusal would end a
+        // transaction with an error, and after a delay no client would learn of it.
+        let is_suitable = |queue: &Queue| {
             queue.is_target()
                 && !(queue.may_refuse() && (transaction.is_some() || delay_ms > 0))
                 && !(queue.kind == Kind::Transient && delay_ms > 0)
         };
         let fanout = layout.find(|queue| queue.is_in_fanout);
         let (exchange, queues) = match delay_ms {
-            0 if one_in(rng, 3) && fanout.iter().all(|at| takes(&layout.queues[*at])) => {
+            0 if one_in(rng, 3) && fanout.iter().all(|at| is_suitable(&layout.queues[*at])) => {
                 (FANOUT, fanout)
             }
             _ => (
                 if delay_ms > 0 { DELAYED } else { "" },
-                vec![pick(rng, &layout.find(takes))],
+                vec![pick(rng, &layout.find(is_suitable))],
             ),
         };
+
         let mut headers = Table::from_iter([("number", Value::I32(number.0 as i32))]);
         if delay_ms > 0 {
             headers.set("x-delay", Value::I64(delay_ms as i64));
@@ -91,8 +94,8 @@ impl Publisher {
         let may_expire = exchange != FANOUT && layout.queues[queues[0]].ttl_ms.is_some();
         let properties = Properties {
             headers: Some(headers),
-            // A delayed exchange stores each message, and may release one again that is transient
-            // in its queue.
+            // A delayed message is always persistent. The delayed exchange stores every message, so
+            // it could release a transient one twice.
             delivery_mode: Some(if delay_ms == 0 && one_in(rng, 6) {
                 1
             } else {
@@ -103,6 +106,7 @@ impl Publisher {
                 .then(|| (1 + rng.below(500)).to_string().into()),
             ..Properties::default()
         };
+
         let is_large = self.large_bodies > 0 && one_in(rng, 15);
         self.large_bodies -= u64::from(is_large);
         let padding = if is_large {
@@ -119,6 +123,7 @@ impl Publisher {
             properties,
             ..routed
         };
+
         link.client.publish(CHANNEL, &message, false);
         checker.publish(Published {
             message,
@@ -191,6 +196,7 @@ impl Role for Publisher {
         if self.unconfirmed.len() >= UNCONFIRMED_MAX || self.has_probed {
             return self.pause_max_ms;
         }
+
         self.has_probed = !is_working;
         let transaction =
             (self.mode == Mode::Transactions).then(|| context.checker.ledger.next_number());
@@ -202,6 +208,7 @@ impl Role for Publisher {
         let numbers: Vec<Number> = (0..count)
             .map(|_| self.publish(link, context, transaction))
             .collect();
+
         match self.mode {
             Mode::Confirms => {
                 self.unconfirmed.extend((self.sent + 1..).zip(numbers));
@@ -217,6 +224,7 @@ impl Role for Publisher {
             }
             Mode::Plain => {}
         }
+
         link.is_crashed = is_working && one_in(context.rng, 40);
         // Some publishes follow each other closely, so that writes are under way at any moment.
         let pause_max_ms = if one_in(context.rng, 3) {

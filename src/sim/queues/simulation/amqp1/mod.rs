@@ -22,7 +22,7 @@ use crate::{Host, ServerId};
 use receiver::Receiver;
 use sender::Sender;
 
-/// Above the numbers of the channels of 0-9-1.
+/// Links are numbered from here, so that the ledger can tell them from AMQP 0-9-1 channels.
 const FIRST_CHANNEL: u64 = 1_000_000;
 /// The session's window after the faults.
 const WIDE_WINDOW: u32 = 10_000;
@@ -31,15 +31,15 @@ const WIDE_WINDOW: u32 = 10_000;
 trait Role {
     /// True if it needs a connection.
     fn is_active(&self, phase: Phase) -> bool;
-    /// Takes a message, or a frame about its link. False if a server that runs on must not send
-    /// that.
+    /// Handles a message, or a frame about the link. Returns false for one that a server may only
+    /// send when it ends.
     fn hear(
         &mut self,
         connection: &mut Connection,
         incoming: &Incoming,
         context: &mut Context<'_>,
     ) -> bool;
-    /// Returns the ms until the next time.
+    /// Acts, and returns the ms until it wants to act again.
     fn act(&mut self, connection: &mut Connection, context: &mut Context<'_>) -> u64;
     /// The connection is gone.
     fn end(&mut self, checker: &mut QueueChecker);
@@ -80,6 +80,7 @@ impl Workload {
         for queue in plan.layout.find(|queue| queue.has_receiver) {
             roles.push(Box::new(Receiver::new(queue)));
         }
+
         let clients = roles.into_iter().map(|role| Client {
             role,
             connection: None,
@@ -143,6 +144,7 @@ impl Workload {
                     is_open: false,
                 }
             });
+
             let mut pause_ms = 20;
             if connection.is_open {
                 let context = &mut Context {
@@ -157,13 +159,14 @@ impl Workload {
             }
             client.acts_at = now + Duration::from_millis(pause_ms);
             connection.flush(now, host);
+
             if connection.is_open && is_working && one_in(rng, 50) {
                 client.close(host, checker);
             }
         }
     }
 
-    /// Bytes have reached a socket; with `None`, the server has closed it.
+    /// Handles bytes that have reached a socket. `None` means that the server has closed it.
     pub(super) fn hear(
         &mut self,
         socket: SocketId,
@@ -177,13 +180,13 @@ impl Workload {
             phase,
             next_channel,
         } = self;
-        let is_own = |client: &&mut Client| {
+        let owns_socket = |client: &&mut Client| {
             client
                 .connection
                 .as_ref()
                 .is_some_and(|it| it.socket == socket)
         };
-        let Some(client) = clients.iter_mut().find(is_own) else {
+        let Some(client) = clients.iter_mut().find(owns_socket) else {
             return;
         };
         let Some(connection) = &mut client.connection else {
@@ -196,6 +199,7 @@ impl Workload {
             client.connection = None;
             return client.role.end(checker);
         };
+
         connection.client.receive(bytes);
         while let Some(incoming) = connection.client.pop() {
             let context = &mut Context {

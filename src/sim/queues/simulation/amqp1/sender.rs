@@ -1,5 +1,5 @@
-//! A client that publishes within its credit, to one address or to that of each message. It aborts
-//! some transfers.
+//! A client that publishes within its credit, either to its link's address or to an address in each
+//! message. It aborts some transfers.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,8 @@ pub(super) struct Sender {
     delivery_count: u32,
     credit: u32,
     unsettled: BTreeMap<u32, Number>,
-    /// True when it has published since the last fault.
+    /// True when it has published its one message after the last fault, which shows that the server
+    /// has recovered.
     has_probed: bool,
 }
 
@@ -81,6 +82,7 @@ impl Sender {
             phase,
             ..
         } = context;
+
         let is_large = self.large_bodies > 0 && one_in(rng, 15);
         self.large_bodies -= u64::from(is_large);
         let padding = if is_large {
@@ -95,6 +97,7 @@ impl Sender {
             1..3 => message.properties.priority = Some(pick(rng, &[0, 1, 7])),
             _ => {}
         }
+
         let [is_settled, is_aborted] =
             [8, 20].map(|times| *phase == Phase::Work && one_in(rng, times));
         let id =
@@ -105,6 +108,7 @@ impl Sender {
         self.credit -= 1;
         self.unsettled
             .extend((!is_settled && !is_aborted).then_some((id, number)));
+
         checker.publish(Published {
             message,
             queues,
@@ -174,12 +178,14 @@ impl Role for Sender {
             connection.client.attach_sender(address.as_deref());
             return 20;
         };
+
         for _ in 0..pick(context.rng, &[1, 1, 2, 6]) {
             if self.credit > 0 && self.unsettled.len() < UNSETTLED_MAX && !self.has_probed {
                 self.has_probed = context.phase != Phase::Work;
                 self.publish(channel, connection, context);
             }
         }
+
         let pause_max_ms = if one_in(context.rng, 3) { 10 } else { 900 };
         1 + context.rng.below(pause_max_ms)
     }

@@ -5,7 +5,7 @@ use tabmq_queues::jms::{Address, DEAD_LETTER_QUEUE};
 /// A queue or a durable subscription.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Destination {
-    /// It has selectors, schedules and rejections.
+    /// A queue with selectors, scheduled messages and rejections.
     Work,
     Grouped,
     AllNews,
@@ -50,7 +50,8 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    /// False for a subscription, and for a selector that takes STOMP's text as a number.
+    /// True if an AMQP 1.0 client can be this consumer. It can't for a subscription, or for a
+    /// selector that relies on STOMP's text being read as a number.
     pub(super) fn suits_amqp1(&self) -> bool {
         !self.place.is_subscription() && self.wants_red != Some(false)
     }
@@ -109,9 +110,10 @@ pub(super) static READERS: [Reader; 10] = [
     },
 ];
 
-/// The group that its producers end now and then. The others keep their owners.
+/// The message group that producers close now and then. The other groups keep their consumers.
 pub(super) const ENDING_GROUP: u64 = 3;
 
+/// True for a queue of the JMS clients.
 pub(super) fn is_own(queue: &str) -> bool {
     queue.starts_with("jms.")
         || queue.starts_with(Address::SUBSCRIPTION)

@@ -55,7 +55,7 @@ impl Workload {
     /// Begins a phase. Before `Rest` all clients close their sockets.
     pub(super) fn begin(&mut self, phase: Phase, host: &mut Host, checker: &mut QueueChecker) {
         self.phase = phase;
-        self.each(host, checker, Client::begin);
+        self.for_each_client(host, checker, Client::begin);
     }
 
     /// When `act` is due.
@@ -67,10 +67,10 @@ impl Workload {
     }
 
     pub(super) fn act(&mut self, host: &mut Host, checker: &mut QueueChecker) {
-        self.each(host, checker, Client::act);
+        self.for_each_client(host, checker, Client::act);
     }
 
-    /// Bytes have reached a socket; with `None`, the server has closed it.
+    /// Handles bytes that have reached a socket. `None` means that the server has closed it.
     pub(super) fn hear(
         &mut self,
         socket: SocketId,
@@ -78,7 +78,7 @@ impl Workload {
         host: &mut Host,
         checker: &mut QueueChecker,
     ) {
-        self.each(host, checker, |client, context| {
+        self.for_each_client(host, checker, |client, context| {
             client.hear(socket, bytes, context)
         });
     }
@@ -95,7 +95,7 @@ impl Workload {
         self.ledger.at_the_end()
     }
 
-    fn each(
+    fn for_each_client(
         &mut self,
         host: &mut Host,
         checker: &mut QueueChecker,
@@ -114,12 +114,12 @@ impl Workload {
     }
 }
 
-/// What is missing until these clients' queues are empty.
+/// Fails with a description unless all queues of these clients are empty.
 pub(super) fn drained(queues: &Queues) -> Result<(), String> {
-    let mut own = queues
+    let mut jms_queues = queues
         .queues("/")
         .filter(|queue| layout::is_own(queue.name));
-    match own.find(|queue| queue.ready + queue.unacked > 0) {
+    match jms_queues.find(|queue| queue.ready + queue.unacked > 0) {
         Some(queue) => Err(format!(
             "{} has {} ready and {} unacknowledged",
             queue.name, queue.ready, queue.unacked
