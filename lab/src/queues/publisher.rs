@@ -22,7 +22,7 @@ pub const POISON: &str = "poison";
 pub struct Publisher {
     spec: Rc<PublisherSpec>,
     is_open: bool,
-    last_at: Option<i32>,
+    last_published_at: Option<i32>,
     /// What is to be published next, each with the fact that asks for it.
     drafts: VecDeque<(Option<Name>, Content, FactId)>,
     /// The unconfirmed messages, by their delivery tags or the ids of their receipts.
@@ -44,11 +44,11 @@ pub struct Outgoing {
 
 impl Publisher {
     pub fn new(spec: Rc<PublisherSpec>) -> Self {
-        let (is_open, last_at, drafts, unconfirmed, last_tag) = Default::default();
+        let (is_open, last_published_at, drafts, unconfirmed, last_tag) = Default::default();
         Self {
             spec,
             is_open,
-            last_at,
+            last_published_at,
             drafts,
             unconfirmed,
             last_tag,
@@ -70,7 +70,7 @@ impl Publisher {
         &mut self,
         recorder: &mut Recorder,
         ledger: &mut Ledger,
-        via: &mut Connection,
+        connection: &mut Connection,
         connection_event: ConnectionEvent,
         server_end: Option<FactId>,
     ) {
@@ -79,11 +79,11 @@ impl Publisher {
                 self.is_open = true;
                 self.last_tag = 0;
                 if self.spec.confirms && self.spec.jms.is_none() {
-                    via.send(&methods::confirm_select());
+                    connection.send(&methods::confirm_select());
                 }
                 for message in std::mem::take(&mut self.unconfirmed).into_values() {
                     ledger.republish(recorder, &self.spec.client, message.number, server_end);
-                    self.publish(via, message);
+                    self.publish(connection, message);
                 }
             }
             ConnectionEvent::Received(received) => {
@@ -124,16 +124,16 @@ impl Publisher {
         &mut self,
         recorder: &mut Recorder,
         ledger: &mut Ledger,
-        via: &mut Connection,
+        connection: &mut Connection,
         status: &mut Status,
     ) {
         if self.is_open
             && status.has_more()
             && self
-                .last_at
+                .last_published_at
                 .is_none_or(|at| at + status.pace_ms <= recorder.now)
         {
-            self.last_at = Some(recorder.now);
+            self.last_published_at = Some(recorder.now);
             self.send(None, Content::Plain, status.changed);
         }
 
@@ -150,7 +150,7 @@ impl Publisher {
             let is_poison = content == Content::Poison;
             status.done += 1;
             self.publish(
-                via,
+                connection,
                 Outgoing {
                     number,
                     index,
@@ -166,7 +166,7 @@ impl Publisher {
         }
     }
 
-    fn publish(&mut self, via: &mut Connection, outgoing: Outgoing) {
+    fn publish(&mut self, connection: &mut Connection, outgoing: Outgoing) {
         let PublisherSpec {
             exchange,
             confirms,
@@ -176,7 +176,8 @@ impl Publisher {
         } = &*self.spec;
         self.last_tag += 1;
         if let Some(sender) = jms {
-            via.write(|client| client.send(sender, &outgoing, confirms.then_some(self.last_tag)));
+            connection
+                .write(|client| client.send(sender, &outgoing, confirms.then_some(self.last_tag)));
         } else {
             let mut message = methods::message(
                 exchange.as_deref().unwrap_or(""),
@@ -185,7 +186,7 @@ impl Publisher {
             );
             message.properties.delivery_mode = Some(if *persistent { 2 } else { 1 });
             message.properties.kind = outgoing.is_poison.then(|| POISON.into());
-            via.publish(&message);
+            connection.publish(&message);
         }
         if *confirms {
             self.unconfirmed.insert(self.last_tag, outgoing);

@@ -26,7 +26,7 @@ const KNOWN_BUGS: [(Mutation, &str); 16] = [
     (Mutation::UnreadMessageSelected, "selectors_hold"),
     (Mutation::ScheduleKeptAfterFiring, "content_intact"),
 ];
-/// Each known bug shows within so many seeds.
+/// Each known bug must show within this many seeds.
 const SEEDS_MAX: u64 = 600;
 
 /// A server loads on a full disk, which is free again before its fence is committed.
@@ -88,7 +88,7 @@ fn the_first_seeds_keep_all_invariants() {
 
 #[test]
 fn a_seed_gives_the_same_run_each_time() {
-    // The second has clients of AMQP 1.0.
+    // Seed 8 has AMQP 1.0 clients.
     for plan in [7, 8].map(Plan::draw) {
         let [first, second] = [(); 2].map(|()| run_and_trace(&plan, true));
         assert!(first.trace.len() > 100);

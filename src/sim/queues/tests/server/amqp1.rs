@@ -28,7 +28,7 @@ impl Receiver {
         }
     }
 
-    /// The messages that precede the answer.
+    /// Sends a draining flow, and returns the messages that arrive before the server's answer.
     fn drain(&mut self, h: &mut Harness, credit: u32) -> Vec<Sections> {
         self.client
             .flow(Some((self.delivery_count, credit)), true, false);
@@ -137,6 +137,7 @@ fn a_standby_has_the_failures_and_annotations() {
         .host
         .start_sharing(&mut h.world, Sharing::new(true, 6 * SECOND));
     h.host.route_to(active);
+
     let socket = declare(h, "q", "quorum");
     publish(h, socket, 0..1, 1);
     assert!(h.confirmed(socket, 1));
@@ -158,6 +159,7 @@ fn a_standby_has_the_failures_and_annotations() {
             .uncommitted_bytes()
             == 0
     });
+
     h.host.kill(&mut h.world, active);
     wait_for_state(h, standby, State::Running);
     h.host.route_to(standby);

@@ -20,6 +20,7 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
     }
     producer.send(h, "q", &[("kind", "rare")], "found");
     producer.disconnect(h);
+
     let mut rare = Stomp::reading(h, "q", &[("selector", "kind = 'rare'")]);
     let mut usual = Stomp::reading(
         h,
@@ -29,6 +30,7 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
             ("activemq.prefetchSize", "1"),
         ],
     );
+
     let mut served = 0;
     let found = loop {
         served += usize::from(usual.take(h) == filling);
@@ -38,12 +40,13 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
         }
     };
     assert_eq!(found.body, "found");
-    // It has given way.
+
+    // The other consumer was served while the selector searched the backlog.
     assert!(
         (1000..10_000).contains(&served),
         "{served} were served meanwhile"
     );
-    // It does not begin again at the head for the next one.
+    // For the next message, the selector does not start again at the head of the queue.
     let mut producer = Stomp::connect(h);
     let sent_at = h.world.now();
     producer.send(h, "q", &[("kind", "rare")], "next");
@@ -165,7 +168,7 @@ fn a_queue_of_amqp_keeps_its_dead_letter_exchange_and_its_length_limit() {
     assert_eq!(consumer.call(h, "NACK", &[("id", &ack)], ""), None);
     let amqp = h.connect();
     assert_eq!(h.drain(amqp, "dead"), ["a"]);
-    // A consumer makes its queue again.
+    // A queue that has a consumer is created again after its deletion.
     assert_eq!(h.api("DELETE", "/api/queues/%2F/q", "").0, 204);
     h.run_until("the queue is there", |h| {
         h.host.queues().unwrap().queue("/", "q").is_some()

@@ -47,6 +47,7 @@ fn a_broken_frame_of_stomp_closes_its_connection_after_the_earlier_receipts() {
         wait_until_closed(h, client.socket);
         assert_eq!(other.take(h), why);
     }
+
     let silent = h.host.connect_to(h.world.now(), ProtocolKind::Stomp);
     wait_until_closed(h, silent);
 }
@@ -111,8 +112,10 @@ fn a_wrong_request_of_stomp_gets_an_error_and_changes_nothing() {
             "{why}: {error:?}"
         );
     }
+
     let error = client.call(h, "SEND", &[("destination", &many[..1999])], &long);
     assert!(error.unwrap().contains("67108864 bytes in the copies"));
+
     client.write(h, "BEGIN", &[("transaction", "t")], "");
     client.send(h, "q", &[("transaction", "t")], "m");
     assert!(
@@ -131,6 +134,7 @@ fn a_wrong_request_of_stomp_gets_an_error_and_changes_nothing() {
             .unwrap()
             .contains("rolled back")
     );
+
     client.write(h, "BEGIN", &[("transaction", "t")], "");
     (0..10_001).for_each(|_| client.send(h, "q", &[("transaction", "t")], "m"));
     assert!(
@@ -156,7 +160,7 @@ fn open_wire(h: &mut Harness, client_id: &str) -> SocketId {
     socket
 }
 
-/// Sends frames. Returns the text of the next exception, or the empty one for a response.
+/// Sends frames. Returns the text of the next exception, or an empty string for a normal response.
 fn ask(h: &mut Harness, socket: SocketId, frames: Vec<u8>) -> String {
     h.host.send(h.world.now(), socket, frames.into());
     h.wait_for("a response", |h| {
@@ -204,6 +208,7 @@ fn a_broken_frame_of_openwire_closes_its_connection() {
         wait_until_closed(h, socket);
         assert_eq!(ready(h, "q"), at as u64);
     }
+
     let stranger = h.host.connect_to(h.world.now(), ProtocolKind::OpenWire);
     assert!(ask(h, stranger, b"GET / HTTP/1.1\r\n\r\n".to_vec()).contains("not OpenWire"));
 }

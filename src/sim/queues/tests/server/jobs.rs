@@ -1,5 +1,5 @@
-//! What jobs and a test's clock cost. Nothing has a latency here, so the time only moves while
-//! somebody waits for a timer.
+//! Tests how much work and time jobs and a test's clock take. Nothing has a latency here, so time
+//! only passes while something waits for a timer.
 
 use bytes::{Buf, BufMut};
 use serde_json::{Value, json};
@@ -72,7 +72,7 @@ impl Jobs {
         );
     }
 
-    /// Skips all other responses.
+    /// Waits for this response, and skips all others.
     fn wait_for(&self, h: &mut Harness, wanted: Value) {
         h.run_until(&wanted.to_string(), |h| {
             let received = std::mem::take(&mut h.received.entry(self.socket).or_default().0);
@@ -88,7 +88,7 @@ impl Jobs {
         });
     }
 
-    /// Adds jobs that are due in another order, 10 ms apart.
+    /// Adds jobs that are due 10 ms apart, in another order than they are added.
     fn add_delayed(&mut self, h: &mut Harness, count: u64) {
         for number in 0..count {
             let delay = 600_000 + 10 * (number * 7919 % count);
@@ -108,7 +108,7 @@ fn advance(h: &mut Harness, ahead: Duration) {
     h.run_until("the clock has arrived", |h| !is_advancing(h));
 }
 
-/// The searches in sorted maps, by the server and by the broker.
+/// The cost of `work`, as the number of searches in sorted maps by the server and the broker.
 fn cost_of(work: impl FnOnce()) -> u64 {
     let before = SEARCHES.get();
     work();
@@ -120,7 +120,7 @@ fn the_clock_advances_without_a_timer() {
     let mut h = start(64 << 20);
     Jobs::open(&mut h, "mail").add_delayed(&mut h, 500);
 
-    // The second call reaches only its expiry, which writes nothing but tombstones.
+    // The second `advance` reaches only this message's expiry, which writes nothing but tombstones.
     let socket = publisher(&mut h);
     let mut expiring = message("", "q", "late");
     expiring.properties.expiration = Some("3000000".into());

@@ -1,5 +1,5 @@
-//! What a migration reads of a journal is what the server has written, and a server serves no
-//! journal that is half moved.
+//! Tests that a migration reads from a journal what the server has written, and that a server
+//! refuses a journal whose migration has not ended.
 
 use bytes::Bytes;
 use tabmq_client::ProducerRecord;
@@ -78,9 +78,9 @@ fn the_index_has_the_servers_queues_and_topics() {
     h.get(socket, "q", true).unwrap();
 
     let index = index(&mut h);
-    let mut found = Vec::new();
+    let mut described = Vec::new();
     for queue in index.queues() {
-        found.push(format!(
+        described.push(format!(
             "{:?} {} {} {}",
             queue.kind,
             queue.vhost,
@@ -94,9 +94,9 @@ fn the_index_has_the_servers_queues_and_topics() {
             "{queue:?}"
         );
     }
-    found.sort();
+    described.sort();
     let expected = "Exchange / later 0, Queue / q 4, Queue / work 1, Stream / café au lait 0, Stream / events 0, Stream shop events 0";
-    assert_eq!(found.join(", "), expected);
+    assert_eq!(described.join(", "), expected);
     assert_eq!(
         Vec::from_iter(index.positions().map(|it| it.next.unwrap().1.0)),
         [1]
@@ -126,11 +126,13 @@ fn a_server_refuses_a_journal_until_its_migration_has_ended() {
         )
         .unwrap();
     };
+
     write(&mut h, FENCE_KEY, Some(&Marker::FENCE));
     for source in ["a", "b"] {
         write(&mut h, &Marker::key(source), Some(&Marker::value(0)));
     }
     wait_for_state(&mut h, running, State::Fenced);
+
     for source in ["b", "a"] {
         let server = h.start_server();
         assert!(

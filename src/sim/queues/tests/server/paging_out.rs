@@ -1,4 +1,4 @@
-//! A backlog of messages that are not durable leaves memory.
+//! Tests that a backlog of messages that are not durable is paged out of memory.
 
 use tabmq_queue_server::State;
 use tabmq_queue_sim::Harness;

@@ -23,11 +23,12 @@ fn clients_that_come_early_wait_until_the_server_runs() {
 fn a_client_that_does_not_read_gets_one_window() {
     let mut h = Harness::new(2, 1);
     let socket = publisher(&mut h);
-    let lazy = h.connect();
+    let stalled = h.connect();
     publish(&mut h, socket, 0..500, 10_000);
     assert!(h.confirmed(socket, 500));
-    h.host.set_reading(lazy, false);
-    h.send(lazy, consume("q", true, Table::default()));
+
+    h.host.set_reading(stalled, false);
+    h.send(stalled, consume("q", true, Table::default()));
     h.run_for(SECOND);
     let ready = h.api("GET", "/api/queues/%2F/q", "").1["messages_ready"]
         .as_u64()
@@ -36,9 +37,10 @@ fn a_client_that_does_not_read_gets_one_window() {
         500 - ready < 2 * WINDOW_BYTES as u64 / 10_000 + 100,
         "{ready} are left"
     );
-    h.host.set_reading(lazy, true);
+
+    h.host.set_reading(stalled, true);
     let received: Vec<u64> = (0..500)
-        .map(|_| number_of(&h.next_delivery(lazy).message.body))
+        .map(|_| number_of(&h.next_delivery(stalled).message.body))
         .collect();
     assert_eq!(received, all(0..500));
 }
@@ -68,7 +70,7 @@ fn publishers_wait_while_the_journal_is_behind() {
 #[test]
 fn publishers_wait_while_messages_for_a_stream_fill_the_memory() {
     let mut h = Harness::new(4, 3);
-    let away = h
+    let not_leader = h
         .world
         .ids()
         .into_iter()
@@ -87,7 +89,8 @@ fn publishers_wait_while_messages_for_a_stream_fill_the_memory() {
                 .collect(),
         ),
     );
-    h.world.crash(away);
+
+    h.world.crash(not_leader);
     h.run_for(10 * SECOND);
     publish(&mut h, socket, 0..300, 900_000);
     let blocked = h
@@ -101,6 +104,7 @@ fn publishers_wait_while_messages_for_a_stream_fill_the_memory() {
     );
     assert_eq!(h.state_of(server), State::Blocked("lowMemory"));
     assert_eq!(health(&mut h), "503 true false blocked blocking");
+
     h.patience *= 2;
     wait_for_state(&mut h, server, State::Running);
     assert_eq!(health(&mut h), "200 false false running running");
@@ -148,6 +152,7 @@ fn a_pause_ends_no_connection_but_silence_does() {
             .len()
     };
     assert_eq!(count(&mut h), 2);
+
     h.host.set_reading(silent, false);
     h.run_for(10 * SECOND);
     assert_eq!(count(&mut h), 1);

@@ -23,16 +23,16 @@ impl Stomp {
         peer
     }
 
-    /// A consumer with acks, whose subscription has these headers too.
+    /// Connects and subscribes with individual acks and these additional headers.
     pub fn reading(h: &mut Harness, destination: &str, headers: Headers) -> Self {
         let mut peer = Self::connect(h);
-        let own = [
+        let subscription = [
             ("id", "s"),
             ("destination", destination),
             ("ack", "client-individual"),
         ];
         assert_eq!(
-            peer.call(h, "SUBSCRIBE", &[headers, &own].concat(), ""),
+            peer.call(h, "SUBSCRIBE", &[headers, &subscription].concat(), ""),
             None
         );
         peer
@@ -57,7 +57,8 @@ impl Stomp {
         );
     }
 
-    /// Waits for the receipt. Returns the error, if there is one instead.
+    /// Sends a frame and waits for its receipt. Returns the error's message if an ERROR comes
+    /// instead.
     pub fn call(
         &mut self,
         h: &mut Harness,

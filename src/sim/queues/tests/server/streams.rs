@@ -67,7 +67,7 @@ fn sorted(mut numbers: Vec<u64>) -> Vec<u64> {
 #[test]
 fn a_new_topic_is_found_at_once_and_read_from_any_offset() {
     let mut h = Harness::new(1, 3);
-    // The server has listed the topics, and won't again for seconds.
+    // By now the server has listed the topics, and won't do so again for several seconds.
     h.run_for(SECOND);
     send(&mut h, 0..10, Compression::None);
     let socket = h.connect();
@@ -86,6 +86,7 @@ fn a_new_topic_is_found_at_once_and_read_from_any_offset() {
         partitions: vec![(0, 3)],
     })
     .unwrap();
+
     let starts = [
         (Value::text("first"), 3),
         (Value::text("last"), 20),
@@ -156,6 +157,7 @@ fn only_committed_records_are_delivered_in_any_compression() {
             h.call_producer(ProducerCall::End { commit }).unwrap();
         }
     }
+
     let late = consumer(&mut h, Value::text("first"));
     for socket in [early, late] {
         assert_eq!(take(&mut h, socket, 20), all(0..20));
@@ -216,6 +218,7 @@ fn an_exchange_feeds_a_topic_in_order_and_once() {
         records[0].headers[0],
         ("count".to_owned(), Some("7".into()))
     );
+
     let reader = consumer(&mut h, Value::I64(99));
     let mut delivered = h.next_delivery(reader).message;
     assert_eq!(
