@@ -78,7 +78,8 @@ fn route(state: &State, method: &str, request: &Request) -> ApiResult {
             registration::test(state, request, subject(name)?, None)
         }
         ("POST", ["compatibility", "subjects", name, "versions", number]) => {
-            // A build that tests a subject's first schema against `latest` passes.
+            // A subject without versions has no `latest`. That is not an error here, so that a
+            // build can test its first schema.
             let only_version = match version_number(number)? {
                 -1 => state.latest(subject(name)?, false),
                 _ => Some(version(name, number)?),

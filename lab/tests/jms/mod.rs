@@ -6,8 +6,8 @@ use tabmq_lab::{Lesson, Run};
 use super::queues::{causes_of, count, faults, lesson_at_end};
 use super::{ask, figure, played, sight, with_checks};
 
-/// Two printers that share a queue by groups, a durable subscriber with a selector, and a plain
-/// one. With `more` commands.
+/// A script with two receivers that share a queue by message groups, a durable subscriber with a
+/// selector, a non-durable subscriber, and `more` commands.
 fn with_jms(more: Value) -> Value {
     let topic = "/topic/VirtualTopic.t";
     let queue = "/queue/Consumer.a.VirtualTopic.t";
@@ -45,7 +45,7 @@ fn a_time_with_jms_looks_the_same_however_the_clock_got_there() {
     }
 }
 
-/// The server is killed at each point of a message's way.
+/// The server is killed at several times, to hit each stage of a message's way through it.
 #[test]
 fn with_receipts_a_queue_and_a_durable_subscription_lose_nothing() {
     for at in (2500..2535).step_by(5) {
@@ -212,7 +212,7 @@ fn a_file_with_jms_needs_its_version_and_a_wrong_comparison_says_where() {
         "version: must be 3 in a script with commands about JMS"
     );
     let finding = "/comparison/0/findings/0";
-    for (id, pointer, value, said) in [
+    for (id, pointer, value, expected) in [
         (
             "selectors",
             "/version",
@@ -273,7 +273,7 @@ fn a_file_with_jms_needs_its_version_and_a_wrong_comparison_says_where() {
         let error = Lesson::read(&wrong.to_string())
             .and_then(|lesson| lesson.confirm(&lesson.play()?))
             .unwrap_err();
-        assert!(error.to_string().starts_with(said), "{error}");
+        assert!(error.to_string().starts_with(expected), "{error}");
     }
 }
 
@@ -290,7 +290,7 @@ fn a_wrong_sender_or_receiver_says_why_and_changes_nothing() {
         );
     }
     let before = (sight(&mut run), ask(&mut run, "script", json!({})));
-    for (kind, fields, said) in [
+    for (kind, fields, expected) in [
         (
             "sender",
             json!({ "destination": "/topic/q0" }),
@@ -371,7 +371,7 @@ fn a_wrong_sender_or_receiver_says_why_and_changes_nothing() {
             .call(&json!({ "add": { "command": command } }))
             .unwrap_err()
             .to_string();
-        assert!(error.starts_with(said), "{error}");
+        assert!(error.starts_with(expected), "{error}");
         assert_eq!(
             (sight(&mut run), ask(&mut run, "script", json!({}))),
             before

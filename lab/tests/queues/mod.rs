@@ -34,7 +34,7 @@ pub fn count(run: &mut Run, name: &str) -> i64 {
     figure(run, name)["value"].as_i64().unwrap()
 }
 
-/// The last fact of a step, and its causes.
+/// The causes of the last fact with this `step`, one word each.
 pub fn causes_of(run: &mut Run, step: &str) -> String {
     let story = ask(run, "story", json!({ "last": 400 }));
     let fact = story
@@ -89,7 +89,7 @@ fn a_time_with_queues_looks_the_same_however_the_clock_got_there() {
     }
 }
 
-/// The server is killed at each point of a message's way.
+/// The server is killed at several times, to hit each stage of a message's way through it.
 #[test]
 fn with_confirms_and_acks_every_message_is_finished_and_otherwise_the_missing_ones_have_vanished() {
     for at in (2500..2535).step_by(3) {
@@ -214,7 +214,7 @@ fn only_files_with_queues_have_the_new_versions() {
         (json!(1), before)
     );
 
-    for (id, pointer, value, said) in [
+    for (id, pointer, value, expected) in [
         (
             "retry",
             "/figures/0",
@@ -236,7 +236,7 @@ fn only_files_with_queues_have_the_new_versions() {
             .play()
             .unwrap_err()
             .to_string();
-        assert!(error.contains(said), "{error}");
+        assert!(error.contains(expected), "{error}");
     }
 }
 
@@ -251,7 +251,7 @@ fn a_wrong_command_about_queues_says_why_and_changes_nothing() {
         );
     }
     let before = (sight(&mut run), ask(&mut run, "script", json!({})));
-    for (command, said) in [
+    for (command, expected) in [
         (
             json!({ "do": "queue", "queue": "ninth" }),
             "a run has at most 8 exchanges, 8 queues",
@@ -317,7 +317,7 @@ fn a_wrong_command_about_queues_says_why_and_changes_nothing() {
             .call(&json!({ "add": { "command": command } }))
             .unwrap_err()
             .to_string();
-        assert!(error.starts_with(said), "{error}");
+        assert!(error.starts_with(expected), "{error}");
         assert_eq!(
             (sight(&mut run), ask(&mut run, "script", json!({}))),
             before
