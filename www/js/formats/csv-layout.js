@@ -3,7 +3,7 @@ import { cellsAt, usedOf } from './csv.js'
 import { ParseError, lineEnds } from './parse-error.js'
 
 const SAMPLE_ROWS = 200
-/** Of two that fit equally well, the earlier one is taken: commas are also in numbers and in sentences. */
+/** If two delimiters fit equally well, the earlier one wins, because commas also occur in numbers and sentences. */
 const DELIMITERS = ['\t', ';', ',', '|']
 
 /**
@@ -25,41 +25,47 @@ const DELIMITERS = ['\t', ';', ',', '|']
 export function layoutOf(sample, isCut) {
   // Excel's first line `sep=;`.
   const hint = /^sep=(.)[\r\n]/i.exec(sample)?.[1]
-  const tries = (hint ? [hint] : DELIMITERS).map((delimiter) => {
+  const candidates = (hint ? [hint] : DELIMITERS).map((delimiter) => {
     const rows = rowsOf(sample, isCut, delimiter).slice(hint ? 1 : 0)
     const [length = 1, count] = commonest(rows.map(({ cells }) => cells.length).filter((length) => length > 1))
     return { delimiter, rows, length, fit: 3 * count >= rows.length ? count * (count / rows.length) : 0 }
   })
-  // Rows of many lengths fit no delimiter, but none of them is longer than its header.
-  if (tries.every(({ fit }) => !fit))
-    for (const one of tries) {
+
+  // If the rows vary too much for any delimiter to fit, accept one for which no row is longer than the first.
+  if (candidates.every(({ fit }) => !fit))
+    for (const one of candidates) {
       const length = one.rows[0]?.cells.length ?? 0
       const split = one.rows.filter(({ cells }) => cells.length > 1).length
       if (split > one.rows.length / 2 && one.rows.every(({ cells }) => cells.length <= length))
         Object.assign(one, { length, fit: split / one.rows.length })
     }
-  const best = tries.reduce((one, other) => (other.fit > one.fit ? other : one))
-  const { delimiter, rows, length } = best.fit ? best : { ...(tries[2] ?? best), length: 1 }
+
+  const best = candidates.reduce((one, other) => (other.fit > one.fit ? other : one))
+  const { delimiter, rows, length } = best.fit ? best : { ...(candidates[2] ?? best), length: 1 }
   const widest = Math.max(1, ...rows.map(({ cells }) => (cells.length === length ? usedOf(cells) : 0)))
-  const from = (/** @type {(cells: string[]) => boolean} */ begins) =>
+  const rowsFrom = (/** @type {(cells: string[]) => boolean} */ begins) =>
     rows.slice(
       Math.max(
         0,
         rows.findIndex(({ cells }) => begins(cells)),
       ),
     )
+
   // A title is narrower than the table, or fills only its first cells. Without a header, such a row may be data.
-  let table = from((cells) => usedOf(cells) >= widest || (cells.length === length && usedOf(cells) > widest / 2))
+  let table = rowsFrom((cells) => usedOf(cells) >= widest || (cells.length === length && usedOf(cells) > widest / 2))
   // Merged cells above a header leave gaps.
   const gaps = table.slice(0, 2).map(({ cells }) => cells.slice(0, widest).filter((cell) => !cell.trim()).length)
   if (gaps[0] > 1 && gaps[1] === 0 && table.length > 2 && isHeader(table.slice(1))) table = table.slice(1)
   const hasHeader = isHeader(table)
+
   // Without a header, a short first row is data if it begins with a number, as the full ones do.
   const isNumbered = (/** @type {string[]} */ cells) => kindOf(cells[0].trim()) === 'number'
   const areNumbered = table.every(({ cells }) => isNumbered(cells))
   if (!hasHeader)
-    table = from((cells) => cells.length >= widest || (areNumbered && cells.length > 1 && isNumbered(cells)))
-  const later = table.map(({ text }) =>
+    table = rowsFrom((cells) => cells.length >= widest || (areNumbered && cells.length > 1 && isNumbered(cells)))
+
+  // The table is padded if most cells after the first of a row begin with a space.
+  const laterCells = table.map(({ text }) =>
     text
       .replace(/"[^"]*"/g, '"')
       .trimEnd()
@@ -72,7 +78,7 @@ export function layoutOf(sample, isCut) {
     delimiter,
     line: table[0]?.line ?? 1,
     width: hasHeader ? widest : length,
-    isPadded: arePadded(later[0] ?? []) || arePadded(later.flat()),
+    isPadded: arePadded(laterCells[0] ?? []) || arePadded(laterCells.flat()),
     hasHeader,
     isRegular: best.fit > 0.7 * table.length,
   }
@@ -112,11 +118,12 @@ function isHeader(rows) {
     const kind = kindOf(cell)
     const column = below.map((cells) => cells[at] ?? '')
     const kinds = column.map(kindOf).filter(Boolean)
-    const [usual = 'text', count] = commonest(kinds)
-    if (usual !== 'text' && count > kinds.length / 2 && kind && kind !== usual && kind !== 'number') return true
-    // Statistics have a column for each year.
+    const [commonKind = 'text', count] = commonest(kinds)
+    if (commonKind !== 'text' && count > kinds.length / 2 && kind && kind !== commonKind && kind !== 'number')
+      return true
+    // A row of years is a header, as in statistics that have a column for each year.
     if (isYear(cell) && isYear(first[at + 1]) && column.length > 0 && !column.some(isYear)) return true
-    isData ||= kind === 'number' || (kind !== '' && ((kind === usual && kind !== 'text') || column.includes(cell)))
+    isData ||= kind === 'number' || (kind !== '' && ((kind === commonKind && kind !== 'text') || column.includes(cell)))
   }
   return first.length > 0 && !isData
 }

@@ -2,7 +2,7 @@
 // Cells stay texts. The cells that a short row lacks are null, as for Python's csv.DictReader.
 import { ParseError, ROW_CHARS_MAX } from './parse-error.js'
 
-/** A spreadsheet has at most 16,384. */
+/** The most columns of a table. A spreadsheet has at most 16,384. */
 const COLUMNS_MAX = 100_000
 /** The most rows of a footer. */
 const FOOTER_MAX = 20
@@ -19,13 +19,13 @@ const endsLine = (character) => character === '\n' || character === '\r'
 export const usedOf = (cells) => cells.findLastIndex((cell) => cell.trim() !== '') + 1
 
 /**
- * The cells of the row at `from`; null if the row needs more text.
+ * Parses the row that begins at `from`. Returns null if the row needs more text.
  * @param {string} text
  * @param {number} from
  * @param {number} line
  * @param {boolean} last
  * @param {{ delimiter: string, width?: number, isPadded?: boolean }} layout
- * @returns {{ cells: string[], bare: number[], end: number } | null} bare: the empty cells without quotes
+ * @returns {{ cells: string[], bare: number[], end: number } | null} `bare` has the indexes of unquoted empty cells
  */
 export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) {
   const endsCell = (/** @type {number} */ at) => at >= text.length || text[at] === delimiter || endsLine(text[at])
@@ -33,6 +33,7 @@ export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) 
     while (text[at] === ' ' || (text[at] === '\t' && delimiter !== '\t')) at++
     return at
   }
+
   const cells = []
   const bare = []
   for (let at = from; ; at++) {
@@ -49,12 +50,14 @@ export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) 
       else if (delimiter !== '\t' && open === at)
         throw new ParseError(close >= 0 ? 'strayQuote' : last ? 'openQuote' : 'tooLong', line)
     }
+
     if (cell === null) {
       const start = at
       while (!endsCell(at)) at++
       cell = isPadded ? text.slice(start, at).trim() : text.slice(start, at)
       if (cell === '') bare.push(cells.length)
     }
+
     if (cells.push(cell) > COLUMNS_MAX) throw new ParseError('columns', line, { max: COLUMNS_MAX })
     if (at - from > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
     if (at === text.length) return last ? { cells, bare, end: at } : null
@@ -63,7 +66,8 @@ export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) 
 }
 
 /**
- * True if two quotes of a TSV file are text in different rows: the tabs between them complete each row.
+ * True if two quotes of a TSV file are plain text in different rows, and not one quoted cell. The sign is that the tabs
+ * between them complete each row.
  * @param {string} quoted
  * @param {number} column of the first quote
  * @param {number} [width]
@@ -80,7 +84,7 @@ function spansRows(quoted, column, width) {
  */
 export class Table {
   #layout
-  #reading
+  #reader
   /** @type {string[]} */
   #names = []
 
@@ -94,7 +98,7 @@ export class Table {
    * The rows since a blank line, while all have text only in their first cell. They are a footer if the file ends.
    * @type {{ cells: string[], line: number }[] | null}
    */
-  #notes = null
+  #possibleFooter = null
 
   /**
    * @param {import('./csv-layout.js').Layout} layout
@@ -102,7 +106,7 @@ export class Table {
    */
   constructor(layout, reading) {
     this.#layout = layout
-    this.#reading = reading
+    this.#reader = reading
   }
 
   /** @type {Parser['next']} */
@@ -111,23 +115,26 @@ export class Table {
     if (!row) return -1
     const { cells, bare, end } = row
     const used = usedOf(cells)
+
     if (used === 0) {
-      this.#reading.skip('blank', line, '')
-      if (this.#names.length > 1) this.#notes ??= []
-    } else if (line < this.#layout.line) this.#reading.skip('above', line, text.slice(at, end))
-    else if (this.#names.length === 0) this.#begin(cells, line)
-    else if (used === 1 && this.#names.length > 1 && FOOTER.test(cells[0])) (this.#notes ??= []).push({ cells, line })
-    else if (used === 1 && this.#notes && this.#notes.length < FOOTER_MAX) this.#notes.push({ cells, line })
+      this.#reader.skip('blank', line, '')
+      if (this.#names.length > 1) this.#possibleFooter ??= []
+    } else if (line < this.#layout.line) this.#reader.skip('above', line, text.slice(at, end))
+    else if (this.#names.length === 0) this.#nameColumns(cells, line)
+    else if (used === 1 && this.#names.length > 1 && FOOTER.test(cells[0]))
+      (this.#possibleFooter ??= []).push({ cells, line })
+    else if (used === 1 && this.#possibleFooter && this.#possibleFooter.length < FOOTER_MAX)
+      this.#possibleFooter.push({ cells, line })
     else {
-      for (const note of this.#notes ?? []) this.#add(note.cells, note.line)
-      this.#notes = null
-      this.#add(cells, line, this.#layout.hasNulls ? bare : [])
+      for (const held of this.#possibleFooter ?? []) this.#addRow(held.cells, held.line)
+      this.#possibleFooter = null
+      this.#addRow(cells, line, this.#layout.hasNulls ? bare : [])
     }
     return end
   }
 
   end() {
-    for (const { cells, line } of this.#notes ?? []) this.#reading.skip('below', line, cells[0])
+    for (const { cells, line } of this.#possibleFooter ?? []) this.#reader.skip('below', line, cells[0])
   }
 
   /**
@@ -135,12 +142,12 @@ export class Table {
    * @param {number} line
    * @param {number[]} [nulls]
    */
-  #add(cells, line, nulls = []) {
+  #addRow(cells, line, nulls = []) {
     const columns = this.#names
     const keys = this.#keys
-    if (usedOf(cells) > columns.length) return this.#reading.skip('cells', line, cells.join(this.#layout.delimiter))
+    if (usedOf(cells) > columns.length) return this.#reader.skip('cells', line, cells.join(this.#layout.delimiter))
     const values = nulls.length ? cells.map((cell, at) => (nulls.includes(at) ? null : cell)) : cells
-    this.#reading.rows.push(new TableRow(columns, keys, values, line))
+    this.#reader.rows.push(new TableRow(columns, keys, values, line))
   }
 
   /**
@@ -148,13 +155,14 @@ export class Table {
    * @param {string[]} cells of the first row
    * @param {number} line
    */
-  #begin(cells, line) {
+  #nameColumns(cells, line) {
     const { hasHeader, width } = this.#layout
     const length = Math.max(width, usedOf(cells))
     const given = Array.from({ length }, (_, at) => (hasHeader && cells[at]?.trim()) || `column${at + 1}`)
     const taken = new Set(given)
+
     /**
-     * The last number that each name has got.
+     * The last suffix that each repeated name was given.
      * @type {Map<string, number>}
      */
     const numbers = new Map()
@@ -164,11 +172,12 @@ export class Table {
       if (number === undefined) return name
       while (taken.has(`${name}_${++number}`));
       numbers.set(name, number)
-      this.#reading.renamed.push(`${name}_${number}`)
+      this.#reader.renamed.push(`${name}_${number}`)
       return `${name}_${number}`
     })
+
     this.#keys = this.#names.map((name) => `${JSON.stringify(name)}:`)
-    if (!hasHeader) this.#add(cells, line)
+    if (!hasHeader) this.#addRow(cells, line)
   }
 }
 

@@ -37,7 +37,7 @@ export class EncodingError extends ParseError {
     this.bytes = bytes
   }
 
-  /** The line in each encoding in which its bytes are valid. A reader sees which one is right. */
+  /** The line in each encoding in which its bytes are valid, so that the user can see which one is right. */
   get choices() {
     return ENCODINGS.flatMap((encoding) => {
       if (encoding.startsWith('utf-16') && !this.bytes.includes(0)) return []
@@ -72,11 +72,12 @@ const NO_TEXT = [
  */
 function encodingOf(head) {
   const begins = (/** @type {number[]} */ bytes) => bytes.every((byte, at) => head[at] === byte)
-  const other = NO_TEXT.find(([, bytes]) => begins(bytes))
-  if (other) throw new ParseError(other[0], 0)
+  const nonText = NO_TEXT.find(([, bytes]) => begins(bytes))
+  if (nonText) throw new ParseError(nonText[0], 0)
   if (begins([0xef, 0xbb, 0xbf])) return 'utf-8'
   if (begins([0xff, 0xfe])) return 'utf-16le'
   if (begins([0xfe, 0xff])) return 'utf-16be'
+
   // In UTF-16 each ASCII character has a zero byte, always on the same side. Other text has hardly any.
   const zeros = [0, 0]
   head.forEach((byte, at) => {
@@ -104,7 +105,7 @@ export async function* textOf(file, { encoding, signal, sliceBytes = SLICE_BYTES
     try {
       text = decoder.decode(bytes, { stream: !last })
     } catch {
-      throw await wrongPlace(file, encoding, from, sliceBytes)
+      throw await locateInvalidByte(file, encoding, from, sliceBytes)
     }
     yield { text, bytes: from + bytes.length, last }
   }
@@ -115,19 +116,19 @@ export async function* textOf(file, { encoding, signal, sliceBytes = SLICE_BYTES
  * the slice byte by byte.
  * @param {Blob} file
  * @param {string} encoding
- * @param {number} wrong where the slice begins
+ * @param {number} sliceStart where the slice begins
  * @param {number} sliceBytes
  */
-async function wrongPlace(file, encoding, wrong, sliceBytes) {
+async function locateInvalidByte(file, encoding, sliceStart, sliceBytes) {
   const decoder = new TextDecoder(encoding, { fatal: true })
   let line = 1
   let before = ''
-  for (let from = 0; from <= wrong; from += sliceBytes) {
+  for (let from = 0; from <= sliceStart; from += sliceBytes) {
     const bytes = await bytesOf(file, from, from + sliceBytes)
-    const step = from < wrong ? bytes.length : 1
+    const step = from < sliceStart ? bytes.length : 1
     for (let at = 0; at < bytes.length; at += step) {
       try {
-        // With the character before, a CR LF that is cut counts once.
+        // Prepend the previous character, so that a CR LF that is split between two steps counts once.
         const text = before + decoder.decode(bytes.subarray(at, at + step), { stream: true })
         line += lineEnds(text) - lineEnds(before)
         before = text.slice(-1)

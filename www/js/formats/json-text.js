@@ -73,22 +73,22 @@ const INDENT_MAX = 40
  * @param {string} text may be cut anywhere
  */
 export function laidOut(text) {
-  let shown = ''
+  let output = ''
   let depth = 0
-  let before = ''
+  let previous = ''
   const line = () => `\n${'  '.repeat(Math.min(depth, INDENT_MAX))}`
   for (const part of partsOf(text)) {
-    const opened = before === '{' || before === '['
+    const opened = previous === '{' || previous === '['
     if (part === '}' || part === ']') {
       depth--
-      if (!opened) shown += line()
-    } else if (opened || before === ',') shown += line()
+      if (!opened) output += line()
+    } else if (opened || previous === ',') output += line()
     if (part === '{' || part === '[') depth++
-    shown += part.includes('\\') ? unescaped(part) : part
-    if (part === ':') shown += ' '
-    before = part
+    output += part.includes('\\') ? unescaped(part) : part
+    if (part === ':') output += ' '
+    previous = part
   }
-  return shown
+  return output
 }
 
 /** @param {string} part a string */
@@ -124,22 +124,24 @@ export function textAt(text, path) {
 function memberText(text, name) {
   let depth = 0
   let isList = false
-  let place = 0
+  let index = 0
   /**
    * The current key at depth 1, after its colon.
    * @type {string | null}
    */
   let key = null
-  let before = ''
+  let previous = ''
   let value = ''
   /** @type {string | null} */
   let found = null
-  const end = () => {
-    if (value !== '' && (isList ? String(place) : key) === name) found = value
+
+  const endMember = () => {
+    if (value !== '' && (isList ? String(index) : key) === name) found = value
     value = ''
     key = null
-    place++
+    index++
   }
+
   for (const part of partsOf(text)) {
     const closes = part === '}' || part === ']'
     if (depth === 0) {
@@ -149,13 +151,13 @@ function memberText(text, name) {
       continue
     }
     if (depth === 1 && (part === ',' || closes)) {
-      end()
+      endMember()
       if (closes) return found
       continue
     }
     if (depth === 1 && !isList && key === null) {
-      if (part === ':') key = JSON.parse(before)
-      before = part
+      if (part === ':') key = JSON.parse(previous)
+      previous = part
       continue
     }
     if (part === '{' || part === '[') depth++

@@ -2,7 +2,7 @@
 import { isDeeperThan, oneLine, stringEnd, textAt } from './json-text.js'
 import { ParseError, ROW_CHARS_MAX, lineEnds } from './parse-error.js'
 
-/** Of the objects and lists in a row. */
+/** The deepest nesting of objects and lists in a row. */
 const DEPTH_MAX = 10_000
 /** Lists are looked for in objects down to this depth, and this many are offered. */
 const SEARCHED_DEPTH = 8
@@ -51,7 +51,7 @@ function parse(text, line) {
 }
 
 /**
- * The end of the value at `at`, found by its brackets. At most the text's length.
+ * The end of the value at `at`, found by its brackets. It is the text's length if the value is incomplete.
  * @param {string} text
  * @param {number} at
  */
@@ -72,12 +72,12 @@ function valueEnd(text, at) {
 }
 
 /**
- * Walks through the objects around lists token by token, and takes each entry of a list whole.
+ * Walks token by token through the objects around lists, and takes each entry of a list as a whole.
  * @implements {Parser}
  */
 export class JsonValues {
   #target
-  #reading
+  #reader
 
   /**
    * The objects and the list that are open.
@@ -88,7 +88,7 @@ export class JsonValues {
   /** @type {'value' | 'name' | ':' | ','} */
   #expected = 'value'
   /** The lines on which the first value of the file begins and ends. */
-  #first = { from: 0, to: 0 }
+  #firstValueLines = { from: 0, to: 0 }
 
   /**
    * The lists that are not inside a list, and not empty.
@@ -109,7 +109,7 @@ export class JsonValues {
    */
   constructor(target, reading) {
     this.#target = target
-    this.#reading = reading
+    this.#reader = reading
   }
 
   /** @type {Parser['next']} */
@@ -119,15 +119,20 @@ export class JsonValues {
     const character = text[at]
     const parent = this.#open.at(-1)
     const expected = this.#expected
-    if (!parent && this.#first.to) {
+
+    if (!parent && this.#firstValueLines.to) {
       if (this.#target) throw new ParseError('afterList', line)
-      this.second ||= this.#first.from === this.#first.to && line > this.#first.to ? 'nextLine' : 'elsewhere'
+      this.second ||=
+        this.#firstValueLines.from === this.#firstValueLines.to && line > this.#firstValueLines.to
+          ? 'nextLine'
+          : 'elsewhere'
       if (this.#target === null) return text.length
     }
-    this.#first.from ||= line
+    this.#firstValueLines.from ||= line
+
     if (character === parent?.close && (expected === ',' || (parent.count === 0 && expected !== ':'))) {
       this.#open.pop()
-      return this.#ended(at + 1, line)
+      return this.#afterValue(at + 1, line)
     }
     if (parent && (expected === ',' || expected === ':')) {
       if (character !== expected) throw new ParseError('unexpected', line, { found: character })
@@ -136,16 +141,18 @@ export class JsonValues {
     }
     if (expected === 'name' ? character !== '"' : ',:]}'.includes(character))
       throw new ParseError('unexpected', line, { found: character })
+
     const path = parent ? parent.path + parent.name : ''
     const isSearched = this.#target !== '' && parent?.close !== ']' && this.#open.length < SEARCHED_DEPTH
     if (isSearched && (character === '{' || character === '[')) {
       const close = character === '{' ? '}' : ']'
       const isOnPath = !path || this.#target === null || `${this.#target}.`.startsWith(`${path}.`)
-      if (!isOnPath) this.#outside(parent, path, line)
+      if (!isOnPath) this.#reportOutside(parent, path, line)
       this.#open.push({ path: character === '[' ? path || '.' : path, close, name: '', count: 0, hasObjects: false })
       this.#expected = character === '{' ? 'name' : 'value'
       return at + 1
     }
+
     const end = valueEnd(text, at)
     if (end === text.length && !last) return -1
     const value = text.slice(at, end)
@@ -156,13 +163,14 @@ export class JsonValues {
       this.#expected = ':'
       return end
     }
+
     if (parent?.close === ']') {
       if (parent.count++ === 0 && this.lists.length < LISTS_MAX) this.lists.push(parent)
       parent.hasObjects ||= character === '{'
-    } else this.#outside(parent, path, line)
+    } else this.#reportOutside(parent, path, line)
     if (parent ? parent.close === ']' && parent.path === this.#target : this.#target === '')
-      this.#reading.rows.push(jsonRow(value, line))
-    return this.#ended(end, line)
+      this.#reader.rows.push(jsonRow(value, line))
+    return this.#afterValue(end, line)
   }
 
   /** @param {number} line */
@@ -171,23 +179,23 @@ export class JsonValues {
   }
 
   /**
-   * Reports a member of an object around the chosen list.
+   * Reports as skipped a member of an object that surrounds the chosen list.
    * @param {List | undefined} parent
    * @param {string} path
    * @param {number} line
    */
-  #outside(parent, path, line) {
-    if (parent && this.#target?.startsWith(`${parent.path}.`)) this.#reading.skip('outside', line, path)
+  #reportOutside(parent, path, line) {
+    if (parent && this.#target?.startsWith(`${parent.path}.`)) this.#reader.skip('outside', line, path)
   }
 
   /**
-   * After a value.
+   * Updates the state after a value, and returns `end`.
    * @param {number} end
    * @param {number} line
    */
-  #ended(end, line) {
+  #afterValue(end, line) {
     this.#expected = this.#open.length > 0 ? ',' : 'value'
-    if (this.#open.length === 0) this.#first.to ||= line
+    if (this.#open.length === 0) this.#firstValueLines.to ||= line
     return end
   }
 }

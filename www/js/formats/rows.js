@@ -10,7 +10,7 @@ import { originalOrder, savedLayout, savedRow } from './saved.js'
 
 /** The number of characters from which the format and a table's layout are detected. */
 const SAMPLE_CHARS = 256 * 1024
-/** The most skipped rows that are named for each cause, and the most characters of each. */
+/** The most skipped rows that are quoted for each cause, and the most characters of each. */
 const NAMED_MAX = 5
 const NAMED_CHARS = 80
 /** The most bytes of saved records that are held at once. A larger file is read several times. */
@@ -107,7 +107,7 @@ export class RowReader {
     for await (const bytes of this.#feed(await this.#parser())) yield { rows: this.rows.splice(0), bytes }
   }
 
-  /** A saved table is told by its header, and saved JSON by its first row. */
+  /** True for a file that the message list has saved. A table is recognized by its header, JSON by its first row. */
   async #isSaved() {
     const { format } = this.#options
     if (format && format !== 'saved') return false
@@ -128,8 +128,8 @@ export class RowReader {
   }
 
   /**
-   * The rows of a saved file in the file's order, each with its place.
-   * @param {RowReader} reading notes what is skipped
+   * The rows of a saved file in the file's order, each with its index.
+   * @param {RowReader} reading the reader that parses the file, and that records the skipped rows
    */
   async *#savedRows(reading) {
     reading.#syntax = this.#syntax
@@ -144,11 +144,13 @@ export class RowReader {
     /** @type {import('./saved.js').Entry[]} */
     const entries = []
     /**
-     * By their places in the file.
+     * The rows that are held in memory, by their index in the file.
      * @type {Map<number, Row>}
      */
     let held = new Map()
     let size = 0
+
+    // The first pass collects what decides the order, and holds as many rows as fit.
     for await (const { rows, bytes } of this.#savedRows(this)) {
       for (const { at, row, entry } of rows) {
         entries.push(entry)
@@ -156,9 +158,11 @@ export class RowReader {
       }
       yield { rows: [], bytes: Math.floor(bytes / 2) }
     }
+
     const order = originalOrder(entries, (cause, line) => this.skip(cause, line, ''))
     for (let next = 0; next < order.length;) {
       if (!held.has(order[next])) {
+        // Read the file again, for the next rows in the original order.
         const wanted = new Set()
         for (size = 0; next + wanted.size < order.length && size < heldBytes;) {
           size += entries[order[next + wanted.size]].chars
@@ -168,6 +172,7 @@ export class RowReader {
         for await (const { rows } of this.#savedRows(new RowReader(this.#file, this.#options)))
           for (const { at, row } of rows) if (wanted.has(at)) held.set(at, row)
       }
+
       const rows = []
       for (let row; rows.length < 1000 && (row = held.get(order[next])); next++) rows.push(row)
       if (!rows.length) throw new ParseError('notSaved', entries[order[next]].line)
@@ -197,28 +202,33 @@ export class RowReader {
     const { sample, isCut } = await this.#sample()
     const saved = this.#syntax === 'table' && savedLayout(sample)
     if (saved) return new Table(saved, this)
-    const ending = this.#file.name.toLowerCase().split('.').pop() ?? ''
-    const format = this.#syntax ?? (this.format ??= formatOf(ending, sample, isCut))
+
+    const extension = this.#file.name.toLowerCase().split('.').pop() ?? ''
+    const format = this.#syntax ?? (this.format ??= formatOf(extension, sample, isCut))
     if (format === 'lines') return this.#lines((value, line) => ({ value, line, columns: [], textOf: () => null }))
     if (format === 'table') {
       const layout = layoutOf(sample, isCut)
       this.hasHeader = this.#options.hasHeader ?? layout.hasHeader
       return new Table({ ...layout, hasHeader: this.hasHeader }, this)
     }
+
     const isList = sample.trimStart().startsWith('[')
-    const isNamedLines = /^(jsonl|ndjson)$/.test(ending)
+    const isNamedLines = /^(jsonl|ndjson)$/.test(extension)
     if (isList && !isNamedLines) return new JsonValues((this.list = '.'), this)
-    const survey = new JsonValues(null, this)
+
+    // Scan up to the second top-level value, to tell JSON lines from a single document, and to find its lists.
+    const probe = new JsonValues(null, this)
     try {
-      for await (const _ of this.#feed(survey)) if (survey.second) break
+      for await (const _ of this.#feed(probe)) if (probe.second) break
     } catch (error) {
-      // The reading itself reports it, with the better cause.
+      // Ignore a parse error here: the real reading reports it, with a more exact cause.
       if (!(error instanceof ParseError)) throw error
     }
-    if (survey.second === 'nextLine') return this.#lines(jsonRow)
+
+    if (probe.second === 'nextLine') return this.#lines(jsonRow)
     if (isList) return new JsonValues((this.list = '.'), this)
     if (this.#syntax) return new JsonValues((this.list = ''), this)
-    if (!survey.second) this.lists = survey.lists
+    if (!probe.second) this.lists = probe.lists
     const [longest] = this.lists.filter(({ hasObjects }) => hasObjects).sort((a, b) => b.count - a.count)
     this.list = this.#options.list ?? (isNamedLines ? '' : (longest?.path ?? ''))
     return new JsonValues(this.list, this)
@@ -250,19 +260,21 @@ export class RowReader {
   async *#feed(parser) {
     let rest = ''
     let line = 1
-    let wanted = 0
+    let retryLength = 0
     for await (const { text, bytes, last } of textOf(this.#file, this.#options)) {
       rest += text
-      if (rest.length < wanted && !last) continue
-      // An LF may follow a CR at the end.
+      if (rest.length < retryLength && !last) continue
+
+      // Hold back a CR at the end, because its LF may be in the next slice.
       const ready = !last && rest.endsWith('\r') ? rest.slice(0, -1) : rest
       let at = 0
       for (let end; at < ready.length && (end = parser.next(ready, at, line, last)) >= 0; at = end)
         line += lineEnds(ready, at, end)
       if (ready.length - at > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
+
       rest = rest.slice(at)
-      // An unfinished row is tried again at twice its length, so that its cost is linear.
-      wanted = Math.min(2 * rest.length, ROW_CHARS_MAX)
+      // Parse an unfinished row again only when its text has doubled, so that the total cost stays linear.
+      retryLength = Math.min(2 * rest.length, ROW_CHARS_MAX)
       if (last) parser.end?.(line)
       yield bytes
     }
@@ -270,14 +282,14 @@ export class RowReader {
 }
 
 /**
- * @param {string} ending of the file's name
+ * @param {string} extension of the file's name
  * @param {string} sample
  * @param {boolean} isCut
  * @returns {Format}
  */
-function formatOf(ending, sample, isCut) {
-  if (/^(.*json|jsonl)$/.test(ending) || /^\s*(\[\s*)?\{\s*["}]/.test(sample)) return 'json'
-  if (/^[ct]sv$/.test(ending)) return 'table'
+function formatOf(extension, sample, isCut) {
+  if (/^(.*json|jsonl)$/.test(extension) || /^\s*(\[\s*)?\{\s*["}]/.test(sample)) return 'json'
+  if (/^[ct]sv$/.test(extension)) return 'table'
   // Spreadsheets save tables with tabs as .txt. Commas are common in any text, and so is indenting by tabs.
   const { delimiter, isRegular } = layoutOf(sample, isCut)
   return delimiter === '\t' && isRegular && /[^\t\r\n]\t/.test(sample) ? 'table' : 'lines'

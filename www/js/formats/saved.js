@@ -37,7 +37,7 @@ export const COLUMNS = {
   queued: ['position', 'exchange', 'key', 'value', 'headers', 'properties', 'size'],
 }
 /**
- * Without the byte order mark, Excel does not read UTF-8.
+ * The header line of a CSV file. It begins with a byte order mark, without which Excel does not read UTF-8.
  * @param {string[]} columns
  */
 export const csvHead = (columns) => `\ufeff${columns.join(',')}\r\n`
@@ -46,7 +46,8 @@ export const csvHead = (columns) => `\ufeff${columns.join(',')}\r\n`
 const FORMULA = /^'*(?:[\t\r\n]|\s*[=+\-@＝＋－＠])/
 
 /**
- * The bytes of a cell `base64:…`. Text is never saved so, which tells most texts with this beginning apart.
+ * Parses a cell `base64:…`, or returns null if the cell is text. Only bytes that are not text get this form, so
+ * a cell that does not decode to such bytes is an ordinary text with this prefix.
  * @param {string} text
  */
 function binaryIn(text) {
@@ -80,7 +81,7 @@ function dataIn(text) {
 }
 
 /**
- * The layout of a saved table, also after a spreadsheet has saved it again; null for another file.
+ * The layout of a saved table, even after a spreadsheet has saved it again. Returns null for any other file.
  * @param {string} sample
  */
 export function savedLayout(sample) {
@@ -113,7 +114,7 @@ export function savedLayout(sample) {
 function fieldsOfCells(row) {
   const cell = (/** @type {string} */ name) => row.textOf(row.columns.find((one) => one.toLowerCase() === name) ?? name)
   const text = (/** @type {string} */ name) => cell(name)?.trim() || undefined
-  const whole = (/** @type {string} */ name) => text(name) && Number(text(name))
+  const integer = (/** @type {string} */ name) => text(name) && Number(text(name))
   const data = (/** @type {string} */ name) => dataIn(cell(name))
   const common = {
     key: data('key'),
@@ -122,24 +123,30 @@ function fieldsOfCells(row) {
   }
   if (text('position')) {
     const properties = JSON.parse(text('properties') ?? '{}')
-    return { ...common, position: whole('position'), exchange: data('exchange') ?? '', properties, size: whole('size') }
+    return {
+      ...common,
+      position: integer('position'),
+      exchange: data('exchange') ?? '',
+      properties,
+      size: integer('size'),
+    }
   }
   const timestamp = text('timestamp') ? Date.parse(text('timestamp') ?? '') : -1
   return {
     ...common,
     topic: text('topic'),
-    partition: whole('partition'),
-    offset: whole('offset'),
+    partition: integer('partition'),
+    offset: integer('offset'),
     timestamp,
     marker: text('marker'),
   }
 }
 
-const KNOWN = new Set([...COLUMNS.record, ...COLUMNS.queued, 'topic', 'producerId'])
+const KNOWN_FIELDS = new Set([...COLUMNS.record, ...COLUMNS.queued, 'topic', 'producerId'])
 const isIndex = (/** @type {unknown} */ value) => Number.isSafeInteger(value) && Number(value) >= 0
 
 /**
- * Throws unless it is null or `Exact`.
+ * Converts null or an `Exact` to bytes, and throws for anything else.
  * @param {unknown} data
  */
 function bytesIn(data) {
@@ -149,7 +156,7 @@ function bytesIn(data) {
 }
 
 /**
- * A typed header for Kafka, which has only bytes.
+ * Converts the value of a typed header to bytes, which is all that Kafka's headers have.
  * @param {string} type
  * @param {unknown} value
  */
@@ -159,7 +166,7 @@ const untyped = (type, value) =>
     : bytesIn(type === 'longstr' || typeof value === 'string' || value === null ? value : JSON.stringify(value))
 
 /**
- * A row of a saved file as the message that it was. Throws ParseError if it is none.
+ * Parses a row of a saved file into the message that it was. Throws ParseError if it is not such a row.
  * @param {import('./rows.js').Row} row
  * @param {boolean} isTable
  * @returns {{ row: import('./rows.js').Row, entry: Entry }}
@@ -170,9 +177,17 @@ export function savedRow(row, isTable) {
     const { topic = '', position, exchange, properties, producerId, marker, size } = fields
     const isQueued = position !== undefined
     const { partition, offset, timestamp } = isQueued ? { partition: 0, offset: position, timestamp: -1 } : fields
-    const isWhole = isQueued ? bytesIn(exchange) && Object(properties) === properties : Number.isFinite(timestamp)
-    if (!isWhole || !isIndex(partition) || !isIndex(offset) || Object.keys(fields).some((name) => !KNOWN.has(name)))
+    const hasRequiredFields = isQueued
+      ? bytesIn(exchange) && Object(properties) === properties
+      : Number.isFinite(timestamp)
+    if (
+      !hasRequiredFields ||
+      !isIndex(partition) ||
+      !isIndex(offset) ||
+      Object.keys(fields).some((name) => !KNOWN_FIELDS.has(name))
+    )
       throw new TypeError('other fields')
+
     /** @type {{ key: Exact, type: string, value: unknown }[]} */
     const headers = isQueued && fields.headers === null ? [] : fields.headers
     /** @type {Saved} */
@@ -191,6 +206,7 @@ export function savedRow(row, isTable) {
         properties,
         headers: fields.headers && headers.map(({ key, type, value }) => [key, type, value]),
       }
+
     const { line } = row
     const chars = (saved.key?.length ?? 0) + (saved.value?.length ?? 0) + 200 * (1 + headers.length)
     return {
@@ -213,13 +229,15 @@ export function savedRow(row, isTable) {
 }
 
 /**
- * The records to send, oldest first, as their places in the file. A partition is in the order of its offsets, and
+ * The records to send, oldest first, as their indexes in the file. A partition is in the order of its offsets, and
  * partitions are merged by timestamp, as in the list.
  * @param {Entry[]} entries
  * @param {(cause: 'marker' | 'aborted' | 'cut', line: number) => void} skip
  */
 export function originalOrder(entries, skip) {
   const order = [...entries.keys()].sort((a, b) => entries[a].offset - entries[b].offset || a - b)
+
+  // Go backwards, so that each transaction's marker is known before its records.
   /** @type {Map<string, unknown>} */
   const nextMarkers = new Map()
   /** @type {Map<number, 'marker' | 'aborted' | 'cut'>} */
@@ -231,7 +249,8 @@ export function originalOrder(entries, skip) {
     else if (producerId !== undefined && nextMarkers.get(`${log} ${producerId}`) === 'abort') skipped.set(at, 'aborted')
   }
   for (const [at, cause] of [...skipped].sort(([a], [b]) => a - b)) skip(cause, entries[at].line)
-  // Timestamps may fall within a partition, so each record counts with the latest one so far.
+
+  // Timestamps may decrease within a partition, so each record is sorted by the highest one up to it.
   /** @type {Map<string, number>} */
   const latest = new Map()
   const times = new Float64Array(entries.length)
@@ -239,6 +258,7 @@ export function originalOrder(entries, skip) {
     const { log, timestamp } = entries[at]
     latest.set(log, (times[at] = Math.max(timestamp, latest.get(log) ?? timestamp)))
   }
+
   return order
     .filter((at) => !skipped.has(at))
     .sort((a, b) => times[a] - times[b] || entries[a].partition - entries[b].partition)

@@ -40,13 +40,13 @@ export function withTerms(text) {
   const parts = text.split(/\[\[(.+?)\]\]/)
   const seen = new Set(parts.filter((_, index) => index % 2).map((mark) => mark.split('|')[0]))
   const { ids, pattern } = finder()
-  const found = (/** @type {string} */ words, /** @type {number} */ index) => {
+  const markFirstUse = (/** @type {string} */ words, /** @type {number} */ index) => {
     const id = index % 2 ? ids.get(words.toLowerCase()) : undefined
     return id && !seen.has(id) && seen.add(id) ? term(id, words) : words
   }
   return parts.map((part, index) => {
     const [id, words = id] = part.split('|')
-    return index % 2 ? term(id, words) : part.split(pattern).map(found)
+    return index % 2 ? term(id, words) : part.split(pattern).map(markFirstUse)
   })
 }
 
@@ -56,14 +56,14 @@ const finders = {}
 function finder() {
   if (finders[lang()]) return finders[lang()]
   const ids = new Map()
-  // Only the terms that are always loaded, so that a text looks the same before and after a visit to Learn.
+  // Use only the terms that are always loaded, so that a text looks the same before and after a visit to Learn.
   for (const id of Object.keys(lessons)) {
     const { name, forms } = glossary()[id]
     const word = name.split('(')[0].trim()
     for (const form of forms ?? [word, `${word}s`]) ids.set(form.toLowerCase(), id)
   }
   const longestFirst = [...ids.keys()].sort((a, b) => b.length - a.length).map((form) => form.replace(/[.()]/g, '\\$&'))
-  // Not within a word or the name of a config. A Korean term may have a particle behind it.
+  // A term must not be within a word or a config's name. A Korean one may be followed by a particle.
   const pattern = new RegExp(`(?<![\\w.가-힣-])(${longestFirst.join('|')})(?![.-]?\\w)`, 'i')
   return (finders[lang()] = { ids, pattern })
 }
@@ -115,9 +115,9 @@ class Term extends View {
     Object.assign(button, { popoverTargetElement: tip, popoverTargetAction: 'show' })
     tip.togglePopover(true)
     const { left, top, bottom } = button.getBoundingClientRect()
-    const fits = bottom + tip.offsetHeight + MARGIN < innerHeight
+    const fitsBelow = bottom + tip.offsetHeight + MARGIN < innerHeight
     tip.style.left = `${scrollX + Math.max(MARGIN, Math.min(left, document.documentElement.clientWidth - tip.offsetWidth - MARGIN))}px`
-    tip.style.top = `${scrollY + (fits ? bottom : top - tip.offsetHeight)}px`
+    tip.style.top = `${scrollY + (fitsBelow ? bottom : top - tip.offsetHeight)}px`
   }
 }
 customElements.define('tabmq-term', Term)

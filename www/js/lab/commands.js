@@ -1,9 +1,9 @@
 // The commands and figures that forms offer. The engine checks them; docs/dev/lessons.md explains them.
 
-/** The newest one, which has services. */
+/** The newest version of scripts, which has services. */
 export const SCRIPT_VERSION = 5
 
-/** What the engine takes. It is empty until `Engine.loadRules` has filled it, which opening a run or a lesson does. */
+/** What the engine accepts. It is empty until `Engine.loadRules` fills it, when a run or a lesson is opened. */
 export const RULES = /** @type {import('./types.js').Rules} */ ({ commands: {} })
 
 /**
@@ -73,7 +73,7 @@ export function typed(value) {
 }
 
 /**
- * The reverse of `typed`. What is not of its kind stays a text, and the engine says what is wrong with it.
+ * The reverse of `typed`. A text that is not of this kind is returned as it is, and the engine says what is wrong.
  * @param {string | unknown[]} kind
  * @param {string} text
  * @returns {any}

@@ -83,7 +83,7 @@ export async function fetchLesson(id) {
 /**
  * @typedef {object} Progress
  * @property {(number | null)[]} predictions the chosen answer for each run
- * @property {number[]} goals not shown; released pages ignore a progress without it
+ * @property {number[]} goals not shown, but written because earlier releases ignore a progress without it
  * @property {number[]} verdicts the runs that were seen to their end
  */
 

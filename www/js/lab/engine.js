@@ -1,4 +1,4 @@
-// The page's end of the Lab's worker. The worker and its wasm are loaded at the first question.
+// The page's end of the Lab's worker. The worker and its wasm are loaded at the first call.
 
 /** The worker is ended if it gives no answer for this long, in ms. The first answer includes the download. */
 const ANSWER_WAIT_MS = 60000
@@ -6,7 +6,7 @@ import { reasonOf } from '../i18n/index.js'
 import { host } from '../host.js'
 import { RULES } from './commands.js'
 
-/** A mistake in a script, a lesson, a link or a command. Nothing of it was done. */
+/** A mistake in a script, a lesson, a link or a command. No part of it was carried out. */
 export class ScriptError extends Error {
   /** @param {{ place: string, what: string, coded?: import('../../sdk/index.js').Coded }} mistake */
   constructor({ place, what, coded }) {
@@ -23,8 +23,8 @@ export class Engine {
   /** @type {import('../../sdk/embed/types.js').PageWorker | null} */
   #worker = null
   /** @type {Map<number, (answer: any) => void>} */
-  #waiting = new Map()
-  #asked = 0
+  #pendingCalls = new Map()
+  #lastCallId = 0
   /** @type {Promise<unknown> | undefined} */
   #rules
 
@@ -45,7 +45,7 @@ export class Engine {
 
   /** Fills `RULES`. */
   loadRules() {
-    return (this.#rules ??= this.#ask('rules').then((json) => Object.assign(RULES, JSON.parse(json))))
+    return (this.#rules ??= this.#request('rules').then((json) => Object.assign(RULES, JSON.parse(json))))
   }
 
   /**
@@ -54,7 +54,7 @@ export class Engine {
    */
   async open(script) {
     await this.loadRules()
-    return this.#ask('open', script)
+    return this.#request('open', script)
   }
 
   /**
@@ -62,12 +62,12 @@ export class Engine {
    * @returns {Promise<number>}
    */
   fork(run) {
-    return this.#ask('fork', run)
+    return this.#request('fork', run)
   }
 
   /** @param {number} run */
   close(run) {
-    return this.#ask('close', run)
+    return this.#request('close', run)
   }
 
   /**
@@ -77,7 +77,7 @@ export class Engine {
    * @returns {Promise<Record<string, any>>}
    */
   async call(run, calls) {
-    const answers = await this.#ask('call', run, Object.values(calls))
+    const answers = await this.#request('call', run, Object.values(calls))
     return Object.fromEntries(Object.keys(calls).map((name, index) => [name, JSON.parse(answers[index])]))
   }
 
@@ -87,7 +87,7 @@ export class Engine {
    */
   async playLesson(lesson) {
     await this.loadRules()
-    return JSON.parse(await this.#ask('playLesson', lesson))
+    return JSON.parse(await this.#request('playLesson', lesson))
   }
 
   /**
@@ -95,16 +95,18 @@ export class Engine {
    * @param {unknown[]} args
    * @returns {Promise<any>}
    */
-  async #ask(name, ...args) {
+  async #request(name, ...args) {
     if (this.failure) throw this.failure
-    const id = ++this.#asked
+    const id = ++this.#lastCallId
     this.#worker ??= this.#start()
     this.#worker.postMessage({ id, name, args })
-    const late = () => this.isBuilding || this.#end(new Error(`no answer within ${ANSWER_WAIT_MS / 1000} s`))
-    const deadline = setInterval(late, ANSWER_WAIT_MS)
-    const { value, mistake } = await new Promise((resolve) => this.#waiting.set(id, resolve))
+
+    const onTimeout = () => this.isBuilding || this.#end(new Error(`no answer within ${ANSWER_WAIT_MS / 1000} s`))
+    const deadline = setInterval(onTimeout, ANSWER_WAIT_MS)
+    const { value, mistake } = await new Promise((resolve) => this.#pendingCalls.set(id, resolve))
     clearInterval(deadline)
-    this.#waiting.delete(id)
+    this.#pendingCalls.delete(id)
+
     if (this.failure) throw this.failure
     if (mistake) throw new ScriptError(mistake)
     return value
@@ -119,7 +121,7 @@ export class Engine {
       if (this.isBuilding) this.#onBuilding()
       else if (data.build) this.#end(new LabNotBuiltError())
       else if (data.failure) this.#end(new Error(data.failure))
-      else this.#waiting.get(data.id)?.(data)
+      else this.#pendingCalls.get(data.id)?.(data)
     }
     worker.onerror = (event) => {
       event.preventDefault()
@@ -132,6 +134,6 @@ export class Engine {
   #end(failure) {
     this.failure = failure
     this.#worker?.terminate()
-    for (const resolve of this.#waiting.values()) resolve({})
+    for (const resolve of this.#pendingCalls.values()) resolve({})
   }
 }

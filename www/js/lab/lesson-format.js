@@ -10,9 +10,9 @@ import { lang, number, t } from '../i18n/index.js'
 export const LESSON_VERSION = 2
 /** The version of a lesson with commands about queues, which earlier builds must refuse. */
 export const QUEUES_VERSION = 3
-/** The same for a lesson about JMS, or with a comparison. */
+/** The version of a lesson about JMS, or with a comparison. */
 export const JMS_VERSION = 4
-/** The same for a lesson with a single active consumer, a comparison's `settings`, or `advice`. */
+/** The version of a lesson with a single active consumer, a comparison's `settings`, or `advice`. */
 export const ADVICE_VERSION = 5
 export { NEWEST_VERSION } from '../formats/lesson-version.js'
 /** @type {Layer[]} */
@@ -38,7 +38,7 @@ export const upgraded = (lesson) =>
 
 /**
  * @param {Lesson} lesson
- * @param {number} step behind the last one for the verdict
+ * @param {number} step its index; one past the last step for the verdict
  * @returns {Layer[]}
  */
 export const layersAt = (lesson, step) => [
@@ -54,7 +54,9 @@ const COMMANDS_OF = { Kafka: ['topic'], RabbitMQ: ['exchange', 'queue'], ActiveM
  */
 export function brokersOf(...lessons) {
   const used = lessons.flatMap(({ steps }) => steps.flatMap(({ commands = [] }) => commands.map((one) => one.do)))
-  return Object.entries(COMMANDS_OF).flatMap(([name, own]) => (own.some((one) => used.includes(one)) ? name : []))
+  return Object.entries(COMMANDS_OF).flatMap(([name, commands]) =>
+    commands.some((one) => used.includes(one)) ? name : [],
+  )
 }
 
 /**

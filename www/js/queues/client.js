@@ -14,10 +14,10 @@ await addTexts('queues-build')
  */
 
 const TEXT_MAX = 100
-/** The queue server tells a consumer with such a tag the id of each message. */
+/** The page's consumer tags. The queue server tells a consumer with such a tag the id of each message. */
 const TAG = /^tabmq-page\.(.*)\.([^.]+)-\d+$/s
 
-/** Tells of anything that a client has done or received. */
+/** Notifies of anything that a client has done or received. */
 export const changes = new Notifier()
 
 let serials = 0
@@ -46,7 +46,7 @@ export const deliveryOf = ({ id, body, routingKey, redelivered, group }) => ({
 })
 
 /**
- * Whose a consumer tag is; null if it is not of a tab of this page.
+ * The client and the tab that a consumer tag belongs to, or null if the tag is not from a tab of this page.
  * @param {string} tag
  */
 export function ownerOf(tag) {
@@ -57,8 +57,8 @@ export function ownerOf(tag) {
 /** The base class of Play's producers and consumers, each with its own connection. */
 export class Client {
   /** Counts the starts and ends, so that nothing of an earlier connection has an effect. */
-  #run = 0
-  /** Stands for its id in the picture while the server has none. */
+  #generation = 0
+  /** Takes the place of its id in the picture while the server has given it none. */
   serial = ++serials
   /** @type {State} */
   state = 'crashed'
@@ -66,7 +66,7 @@ export class Client {
   connection = null
   /** The tag with which it consumes replies on this connection. */
   tag = ''
-  /** Is called when the server has closed its connection or cancelled it. */
+  /** Called when the server has closed the client's connection or cancelled its consumer. */
   onLost = () => {}
   onState = () => changes.changed()
 
@@ -96,11 +96,12 @@ export class Client {
   /** Forgets what belongs to the connection that has ended. */
   ended() {}
 
-  /** Rejects if the server refuses it. While the server is down, it is `stopped`. */
+  /** Connects, and rejects if the server refuses. If the server is down, the client becomes `stopped` instead. */
   async connect() {
     this.end('starting')
-    const run = this.#run
-    const isCurrent = () => run === this.#run
+    const generation = this.#generation
+    const isCurrent = () => generation === this.#generation
+
     const { vhost, name } = this
     let hasClosed = false
     const closed = () => {
@@ -108,6 +109,7 @@ export class Client {
       if (isCurrent() && this.state === 'running') this.lose()
     }
     this.tag = this.newTag()
+
     try {
       const { connect } = await (this.broker === 'rabbitmq' ? import('./connection.js') : import('./jms/connection.js'))
       const connection = /** @type {Connection} */ (await connect({ vhost, name, closed, ...this.connectOptions }))
@@ -139,7 +141,7 @@ export class Client {
    * @param {State} state
    */
   end(state) {
-    this.#run++
+    this.#generation++
     const { connection } = this
     this.connection = null
     this.state = state

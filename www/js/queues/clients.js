@@ -21,12 +21,12 @@ import { topologyOf } from './topology.js'
  * @typedef {import('../services/types.js').Place} Place
  */
 
-/** A refused start is tried again, since the connection of a tab that has just gone may still have its client id. */
+/** A refused start is retried, because the connection of a tab that has just closed may still hold its client id. */
 const STARTS_MAX = 5
 const RETRY_MS = 400
 
 /**
- * The queues and exchanges of a scene, which are none if its virtual host does not exist.
+ * The queues and exchanges of a scene. Both lists are empty if its virtual host does not exist.
  * @param {string} address
  * @returns {Promise<Pick<import('../views/picture/queues/types.js').Scene, 'queues' | 'exchanges'>>}
  */
@@ -107,7 +107,7 @@ export class Clients extends Registry {
   }
 
   /**
-   * Notes that ActiveMQ's Play has made or deleted destinations.
+   * Records that ActiveMQ's Play has created or deleted destinations.
    * @param {Destination[]} changed
    * @param {boolean} exist
    */
@@ -133,28 +133,33 @@ export class Clients extends Registry {
   }
 
   /**
+   * Creates the queues, exchanges or topics that a service needs and that don't exist yet.
    * @param {string} vhost
    * @param {Service} service
    * @returns {Promise<void>}
    */
   async prepare(vhost, service) {
-    let known = await this.places(vhost)
-    const isMissing = (/** @type {Place} */ place) => !known.some((one) => isSamePlace(one, place))
+    let existing = await this.places(vhost)
+    const isMissing = (/** @type {Place} */ place) => !existing.some((one) => isSamePlace(one, place))
     if (this.broker === 'activemq') {
       const missing = /** @type {Destination[]} */ (placesOf('activemq', service).filter(isMissing))
       await Promise.all(missing.map(({ kind, name }) => server.api('PUT', path`tabmq/jms/${kind}s/${name}`)))
       return this.setDestinations(missing, true)
     }
-    const retries = service.inputs.flatMap((input) => retryQueueOf('rabbitmq', service, input)?.name ?? [])
-    for (const { name, dead_letter_exchange: back } of retries.length
+
+    const retryQueues = service.inputs.flatMap((input) => retryQueueOf('rabbitmq', service, input)?.name ?? [])
+    for (const { name, dead_letter_exchange: deadLetterExchange } of retryQueues.length
       ? (await listsOf(path`tabmq/scene/${vhost}`)).queues
       : [])
-      if (retries.includes(name) && back === null) throw new Error(t('service.noWayBack', { name }))
-    if (!known.length) known = await server.api('PUT', path`vhosts/${vhost}`, {}).then(() => this.places(vhost))
+      if (retryQueues.includes(name) && deadLetterExchange === null) throw new Error(t('service.noWayBack', { name }))
+
+    if (!existing.length) existing = await server.api('PUT', path`vhosts/${vhost}`, {}).then(() => this.places(vhost))
     for (const { kind, name, routingKey } of placesOf('rabbitmq', service).filter(isMissing)) {
       const retried = service.inputs.find((input) => retryQueueOf('rabbitmq', service, input)?.name === name)
-      const back = retried && { arguments: { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': retried.name } }
-      const settings = kind === 'queue' ? back : { type: routingKey ? 'topic' : 'fanout' }
+      const returnToInput = retried && {
+        arguments: { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': retried.name },
+      }
+      const settings = kind === 'queue' ? returnToInput : { type: routingKey ? 'topic' : 'fanout' }
       await server.api('PUT', path`${kind}s/${vhost}/${name}`, { durable: true, ...settings })
     }
   }
@@ -173,28 +178,29 @@ export class Clients extends Registry {
   }
 
   /**
-   * RabbitMQ: takes the queues and exchanges that are gone out of the services.
+   * Removes the deleted queues and exchanges from the services. It applies only to RabbitMQ.
    * @param {string} vhost
    */
   async prune(vhost) {
     if (this.broker !== 'rabbitmq') return
     const system = this.system(vhost)
-    // A service may be added before the answer is here.
+    // List the places before asking the server: a service that is added meanwhile would seem to have lost its own.
     const named = system.list().flatMap((service) => placesOf('rabbitmq', service))
-    const known = await this.places(vhost)
-    const gone = named.filter((place) => !known.some((one) => isSamePlace(one, place)))
-    const isGone = (/** @type {Place} */ place) => gone.some((one) => isSamePlace(one, place))
-    await system.forget(isGone)
-    // Retry queues and dead-letter queues are created again.
+    const existing = await this.places(vhost)
+    const deleted = named.filter((place) => !existing.some((one) => isSamePlace(one, place)))
+    const isDeleted = (/** @type {Place} */ place) => deleted.some((one) => isSamePlace(one, place))
+
+    await system.forget(isDeleted)
+    // A remaining service's retry and dead-letter queues are created again.
     for (const service of system.list())
-      if (placesOf('rabbitmq', service).some(isGone)) await this.prepare(vhost, service)
+      if (placesOf('rabbitmq', service).some(isDeleted)) await this.prepare(vhost, service)
   }
 
   resume() {
     if (!this.isHere || !server.isUp) return
     for (const instance of this.all) this.#start(instance)
     if (!app.isPlayground) return
-    // Whatever fails here, the topic's next use lists it again.
+    // Declare the topics again. A failure is harmless, because a topic's next use also makes the server list it.
     for (const { kind, name } of this.destinations)
       if (kind === 'topic') server.api('PUT', path`tabmq/jms/topics/${name}`).catch(() => {})
   }
@@ -216,15 +222,15 @@ export class Clients extends Registry {
   }
 
   /** @param {QueueInstance} instance */
-  async #start(instance, starts = 1) {
-    const isDue = () => instance.isWanted && !isActive(instance) && this.isHere && server.isUp
-    if (!isDue()) return
+  async #start(instance, attempt = 1) {
+    const shouldStart = () => instance.isWanted && !isActive(instance) && this.isHere && server.isUp
+    if (!shouldStart()) return
     try {
       await instance.connect()
     } catch (error) {
-      if (starts > 1) await this.prune(instance.vhost).catch(() => {})
-      if (!isDue()) return
-      if (starts < STARTS_MAX) setTimeout(() => this.#start(instance, starts + 1), RETRY_MS * starts)
+      if (attempt > 1) await this.prune(instance.vhost).catch(() => {})
+      if (!shouldStart()) return
+      if (attempt < STARTS_MAX) setTimeout(() => this.#start(instance, attempt + 1), RETRY_MS * attempt)
       else instance.fail(t('queues.notConsuming', { name: instance.name, reason: explain(error) }))
     }
   }

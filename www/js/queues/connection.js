@@ -61,12 +61,14 @@ export async function connect(options) {
 async function logIn({ vhost, name, confirms, closed }) {
   const queues = await server.open()
   if (!server.isUp) throw new Error(t('queues.isDown'))
+
   const socket = new queues.WebSocket('ws://tabmq')
   let isOpen = false
-  // Before the client's listener, so that the owner of a call knows why that fails.
+  // Listen before the client does, so that `closed` has run by the time that a pending call rejects.
   socket.addEventListener('close', () => isOpen && closed())
+
   const client = new AMQPWebSocketClient({ url: 'ws://tabmq', vhost, username: USER, password: PASSWORD, name })
-  // The client takes the global class, and only within `connect`.
+  // The client has no option for its socket. It reads the global class within `connect`, so replace that briefly.
   const { WebSocket } = globalThis
   Object.assign(globalThis, {
     WebSocket: function () {
@@ -75,12 +77,13 @@ async function logIn({ vhost, name, confirms, closed }) {
   })
   const connecting = client.connect()
   Object.assign(globalThis, { WebSocket })
+
   try {
     await connecting
     const channel = await client.channel()
     if (confirms) await channel.confirmSelect()
     isOpen = true
-    // The call that has caused an error of the channel rejects with it.
+    // Close the connection on a channel error. The call that caused the error rejects with it.
     channel.onerror = () => socket.close()
     return { label: name, cut: () => socket.close(), ...callsOf(channel) }
   } catch (error) {
@@ -103,10 +106,11 @@ AMQPView.prototype.setField = function (at, field, littleEndian) {
 }
 
 /**
- * Publishes to a queue. The broker confirms a message for a missing one too, but returns it first.
+ * Makes a function that publishes to a queue, and throws if the queue is missing. The broker confirms such a message
+ * too, but returns it first.
  * @param {Channel} channel
  */
-function storerOf(channel) {
+function checkedPublisherOf(channel) {
   /**
    * The latest return for each queue.
    * @type {Map<string, unknown>}
@@ -119,7 +123,7 @@ function storerOf(channel) {
    * @param {import('@cloudamqp/amqp-client').AMQPProperties} properties
    */
   return async (key, body, properties, exchange = '') => {
-    // A waiting queue has the name of its exchange.
+    // A queue for delayed messages has the name of its exchange.
     const name = exchange || key
     const before = returned.get(name)
     await channel.basicPublish(exchange, key, body, properties, true)
@@ -133,19 +137,19 @@ function storerOf(channel) {
  * @param {Message} message
  * @param {string} queue
  */
-function deathsIn({ exchange, routingKey, properties }, queue) {
+function deathHeaderOf({ exchange, routingKey, properties }, queue) {
   const earlier = [properties.headers?.['x-death'] ?? []].flat().filter((one) => Object(one).queue !== queue)
   return [{ count: 1, reason: 'rejected', queue, time: new Date(), exchange, 'routing-keys': [routingKey] }, ...earlier]
 }
 
 /**
  * @param {Channel} channel
- * @param {ReturnType<typeof storerOf>} store
+ * @param {ReturnType<typeof checkedPublisherOf>} publishChecked
  * @param {string} source its queue
  * @param {Message} message
  * @returns {import('./types.js').Received}
  */
-function receivedOf(channel, store, source, message) {
+function receivedOf(channel, publishChecked, source, message) {
   const { headers, replyTo, correlationId, timestamp, messageId = '' } = message.properties
   const reply = (/** @type {string} */ text) =>
     channel.basicPublish('', replyTo ?? '', text, { contentType: 'text/plain', correlationId }).catch(() => {})
@@ -163,15 +167,15 @@ function receivedOf(channel, store, source, message) {
     messageId,
     reply: replyTo ? reply : null,
     copyTo(queue, retry) {
-      const kept = Object.entries(headers ?? {}).filter(([name]) => !NOT_COPIED.includes(name))
-      const added = retry
+      const copiedHeaders = Object.entries(headers ?? {}).filter(([name]) => !NOT_COPIED.includes(name))
+      const addedHeaders = retry
         ? { tabmq_attempt: String(retry.attempt), ...retry.headers }
-        : { 'x-death': deathsIn(message, source) }
-      return store(queue, /** @type {Uint8Array | null} */ (message.body), {
+        : { 'x-death': deathHeaderOf(message, source) }
+      return publishChecked(queue, /** @type {Uint8Array | null} */ (message.body), {
         ...message.properties,
         userId: undefined,
         expiration: retry && String(retry.delayMs),
-        headers: { ...Object.fromEntries(kept), ...added },
+        headers: { ...Object.fromEntries(copiedHeaders), ...addedHeaders },
       })
     },
     settle: (outcome) => (outcome === 'ack' ? message.ack() : message.reject(outcome === 'requeue')).catch(() => {}),
@@ -183,7 +187,7 @@ function receivedOf(channel, store, source, message) {
  * @returns {Omit<Connection, 'label' | 'cut'>}
  */
 function callsOf(channel) {
-  const store = storerOf(channel)
+  const publishChecked = checkedPublisherOf(channel)
   const declareTemporary = async () => (await channel.queueDeclare('', { exclusive: true })).name
   /** @type {NonNullable<Connection['setBinding']>} */
   const setBinding = (queue, { exchange, key, arguments: given }, isBound) =>
@@ -195,7 +199,7 @@ function callsOf(channel) {
       for (const binding of bindings) await setBinding(name, binding, true)
       await channel.prefetch(prefetch)
       const consumer = await channel.basicConsume(name, { tag, noAck: ack === 'auto' }, (message) =>
-        received(receivedOf(channel, store, name, message)),
+        received(receivedOf(channel, publishChecked, name, message)),
       )
       // The server cancels a consumer whose queue is deleted.
       consumer.wait().catch(() => channel.closed || cancelled())
@@ -204,7 +208,7 @@ function callsOf(channel) {
     async listenForReplies(tag, received) {
       const name = await declareTemporary()
       await channel.basicConsume(name, { tag, noAck: true }, (message) =>
-        received(receivedOf(channel, store, name, message)),
+        received(receivedOf(channel, publishChecked, name, message)),
       )
       return name
     },
@@ -218,7 +222,7 @@ function callsOf(channel) {
         ...(correlationId && { correlationId }),
       }
       await (message.needsQueue
-        ? store(key, body, properties, exchange)
+        ? publishChecked(key, body, properties, exchange)
         : channel.basicPublish(exchange, key, body, properties))
     },
   }

@@ -26,7 +26,7 @@ const KEPT_USERS = ['guest', 'tabmq-page']
 export const dropped = Object.assign(new Notifier(), { file: /** @type {DefinitionsFile | null} */ (null) })
 
 /**
- * As `openJson`, and shows what is wrong.
+ * Like `openJson`, but shows a failure as a toast.
  * @param {File} file
  */
 export const openDefinitions = (file) => openJson(file).catch((error) => toast(error.message, 'bad'))
@@ -51,7 +51,7 @@ export async function openJson(file) {
 }
 
 /**
- * It is opened as a link is, which also checks it.
+ * Opens a setup's file in the same way as a link, which also checks it.
  * @param {object} setup
  */
 async function openSetupFile(setup) {
@@ -75,7 +75,7 @@ export function definitionsFile(setups) {
 }
 
 /**
- * PowerShell redirects the output of `rabbitmqctl` into UTF-16.
+ * Parses a JSON file in any Unicode encoding, because PowerShell redirects the output of `rabbitmqctl` into UTF-16.
  * @param {Blob} file
  */
 export async function jsonOf(file) {
@@ -93,7 +93,7 @@ export async function jsonOf(file) {
 }
 
 /**
- * The queue server checks each entry.
+ * Checks only the shape of definitions, as the queue server checks each entry, and chooses the virtual host to show.
  * @param {Definitions} given
  */
 export function parseDefinitions(given) {
@@ -103,6 +103,7 @@ export function parseDefinitions(given) {
     if (Array.isArray(entries) && entries.every((entry) => entry?.constructor === Object)) return entries
     throw new Error(t('queues.file.noList', { list }))
   }
+
   /** @type {Definitions} */
   const definitions = { ...given }
   // The export of one virtual host does not name it.
@@ -110,6 +111,7 @@ export function parseDefinitions(given) {
   definitions.users = listOf('users').filter(({ name }) => !KEPT_USERS.includes(String(name)))
   for (const list of ['permissions', 'topic_permissions'])
     definitions[list] = listOf(list).filter(({ user }) => !KEPT_USERS.includes(String(user)))
+
   /** @type {Map<unknown, number>} */
   const counts = new Map(listOf('vhosts').map(({ name }) => [name, 0]))
   for (const { vhost } of definitions.exchanges) counts.set(vhost, 0.5)

@@ -12,17 +12,17 @@ import { LIMITS, PARTS } from './setup-check.js'
  */
 
 /** @type {Form} */
-const UNCHANGED = { composer: null, samples: [] }
+const DEFAULT_FORM = { composer: null, samples: [] }
 /** The most virtual hosts whose forms are kept. */
 const FORMS_MAX = 50
 
-/** It tells its listeners when a setup has brought another form. */
+/** Stores the forms of one broker, and notifies its listeners when a setup has brought another form. */
 class Forms extends Notifier {
   #broker
   #saved
 
   /**
-   * The one that was changed last is at the end.
+   * The forms by virtual host. The one that was changed last is at the end.
    * @type {Map<string, Form>}
    */
   #forms = new Map()
@@ -44,17 +44,17 @@ class Forms extends Notifier {
     this.#read()
     // Each tab keeps the forms that it has, so that two tabs can send different messages.
     this.#saved.watch(() => {
-      const own = this.#forms
+      const thisTabsForms = this.#forms
       const { vhost } = this
       this.#read()
-      this.#forms = new Map([...this.#forms, ...own])
+      this.#forms = new Map([...this.#forms, ...thisTabsForms])
       this.vhost = vhost
     })
   }
 
   /** @param {string} vhost */
   of(vhost) {
-    return this.#forms.get(vhost) ?? UNCHANGED
+    return this.#forms.get(vhost) ?? DEFAULT_FORM
   }
 
   /**

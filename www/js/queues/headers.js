@@ -13,7 +13,7 @@ const SHOWN_MAX = 40
 const TEXT_MAX = 10_000
 
 /**
- * Only a number that keeps its spelling counts, so `007` and `1.50` stay texts.
+ * Parses a bare value. It is a number only if that keeps its spelling, so `007` and `1.50` stay strings.
  * @param {string} word
  */
 function typedValue(word) {
@@ -33,7 +33,7 @@ export function parseHeaders(text) {
   /** @type {[string, Headers[string]][]} */
   const pairs = []
   for (let at = 0; at < rest.length; at = PAIR.lastIndex) {
-    const wrong = () =>
+    const syntaxError = () =>
       new Error(
         t('build.wrongHeader', {
           text: rest
@@ -50,13 +50,13 @@ export function parseHeaders(text) {
       try {
         return JSON.parse(word)
       } catch {
-        throw wrong()
+        throw syntaxError()
       }
     }
     PAIR.lastIndex = at
     const [, left = '', right = ''] = PAIR.exec(rest) ?? []
     const name = left.startsWith('"') ? unquoted(left) : left.trim()
-    if (!name) throw wrong()
+    if (!name) throw syntaxError()
     const value = right.startsWith('"') ? unquoted(right) : typedValue(right.trim())
     if (Math.max(byteLength(name), byteLength(spelled(value))) > LIMITS.headerBytes)
       throw new Error(t('build.longHeader', { max: LIMITS.headerBytes }))
@@ -67,7 +67,7 @@ export function parseHeaders(text) {
 }
 
 /**
- * STOMP has only texts.
+ * Like `parseHeaders`, but all values are strings, because STOMP has no other type.
  * @param {string} text
  */
 export const parseProperties = (text) =>

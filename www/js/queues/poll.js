@@ -1,16 +1,16 @@
-// Keeps an answer of the queue server current while its view is seen. It rests while the page is hidden or paused.
+// Keeps an answer of the queue server current while its view is visible. It stops while the page is hidden or paused.
 import { app } from '../app.js'
 import { resumePlay } from './resume.js'
 import { server } from './server.js'
 
 const EVERY_MS = 1000
 /**
- * The shortest rest between two requests, in ms. After a slow answer, the rest is several times as long as the answer
- * took.
+ * The shortest pause between two requests, in ms. After a slow answer, the pause is `REST_FACTOR` times as long as the
+ * answer took.
  */
 const REST_MS = 100
 const REST_FACTOR = 4
-/** A value whose successor takes longer than this, in ms, is only the last known. */
+/** If the next answer takes longer than this, in ms, the value is marked as the last known one. */
 const PATIENCE_MS = 2500
 
 /** @template Value */
@@ -19,19 +19,19 @@ export class Poll {
   #load
   #beforeResume
   /** When the request under way began; 0 without one. */
-  #askedAt = 0
-  #restsUntil = 0
+  #requestStartedAt = 0
+  #nextRequestAt = 0
   #timer = 0
-  #isWanted = false
+  #needsRefresh = false
   /** Counts the calls of `restart`, so that an answer about the earlier subject is dropped. */
-  #subject = 0
+  #generation = 0
   #json = ''
   #loadedAt = 0
   /** @type {Value | null} */
   value = null
 
   /**
-   * Of the last request.
+   * The error of the last request.
    * @type {(Error & { status?: number }) | null}
    */
   error = null
@@ -57,8 +57,9 @@ export class Poll {
       changed()
       this.#beforeResume().finally(resumePlay)
     }
+
     this.#host.own(server.onChange(changed))
-    // The server's state shows a failure.
+    // A failure to open is shown as the server's state.
     const open = () => server.waitsForUser || server.open().then(opened, () => {})
     const tick = () => (server.state === 'loading' ? open() : this.silence ? changed() : this.refresh())
     this.#host.own(app.store.every(EVERY_MS, tick))
@@ -68,46 +69,49 @@ export class Poll {
   }
 
   /**
-   * For `lastKnown`; null while the value is current.
+   * Why the value is out of date, for `lastKnown`. It is null while the value is current.
    * @returns {import('../state/sources.js').Silence | null}
    */
   get silence() {
-    const isLate = this.#askedAt && performance.now() - this.#askedAt > PATIENCE_MS
+    const isLate = this.#requestStartedAt && performance.now() - this.#requestStartedAt > PATIENCE_MS
     const isSilent = this.value && (!server.isUp || this.error || isLate)
     return isSilent ? { since: this.#loadedAt, why: 'queues', params: {} } : null
   }
 
-  /** `load` asks for something else now. With `keepsValue`, the old value stays until the new one is there. */
+  /** Call it when `load` asks for something else. With `keepsValue`, the old value stays until the new one arrives. */
   restart({ keepsValue = false } = {}) {
-    this.#subject++
+    this.#generation++
     this.value = keepsValue ? this.value : null
     this.error = null
     this.#json = ''
     this.refresh()
   }
 
-  /** Asks again, as soon as the rest is over. */
+  /** Asks again, as soon as the pause between requests is over. */
   refresh() {
-    this.#isWanted = true
-    if (!this.#askedAt && !this.#timer)
-      this.#timer = window.setTimeout(() => this.#ask(), Math.max(0, this.#restsUntil - performance.now()))
+    this.#needsRefresh = true
+    if (!this.#requestStartedAt && !this.#timer)
+      this.#timer = window.setTimeout(() => this.#request(), Math.max(0, this.#nextRequestAt - performance.now()))
   }
 
-  async #ask() {
+  async #request() {
     this.#timer = 0
-    this.#isWanted = false
+    this.#needsRefresh = false
     if (!server.isUp || document.hidden || !this.#host.isConnected || (app.store.paused && this.value)) return
-    const subject = this.#subject
-    const askedAt = (this.#askedAt = performance.now())
+
+    const generation = this.#generation
+    const startedAt = (this.#requestStartedAt = performance.now())
     const { value = this.value, error = null } = await this.#load().then(
       (value) => ({ value, error: null }),
       (error) => ({ value: undefined, error }),
     )
+
     const wasSilent = this.silence
-    this.#askedAt = 0
+    this.#requestStartedAt = 0
     const now = performance.now()
-    this.#restsUntil = now + Math.min(PATIENCE_MS, Math.max(REST_MS, (now - askedAt) * REST_FACTOR))
-    if (subject === this.#subject) {
+    this.#nextRequestAt = now + Math.min(PATIENCE_MS, Math.max(REST_MS, (now - startedAt) * REST_FACTOR))
+
+    if (generation === this.#generation) {
       const json = JSON.stringify([value, error?.message])
       if (json !== this.#json || wasSilent) this.#host.requestUpdate()
       this.value = value
@@ -115,6 +119,6 @@ export class Poll {
       this.#json = json
       if (!error) this.#loadedAt = Date.now()
     }
-    if (this.#isWanted) this.refresh()
+    if (this.#needsRefresh) this.refresh()
   }
 }

@@ -29,12 +29,12 @@ export class Sender extends Client {
    * Keeps the order of messages that wait for the connection.
    * @type {Promise<unknown>}
    */
-  #turn = Promise.resolve()
+  #writeQueue = Promise.resolve()
 
   #requests = 0
 
   /**
-   * The oldest first.
+   * The requests that were sent, the oldest first.
    * @type {Call[]}
    */
   calls = []
@@ -70,17 +70,17 @@ export class Sender extends Client {
    */
   async send(message, { connected, sending } = {}) {
     const write = async () => {
-      // An instance that was killed meanwhile stays so.
+      // Only the form's sender, which has no name, connects again. An instance that was killed stays down.
       if (this.state !== 'running' && !this.name) await this.connect()
       const { connection } = this
       if (!connection) throw new Error(t('queues.isDown'))
-      const listen = () => connection.listenForReplies(this.tag, (reply) => this.#answered(connection, reply))
+      const listen = () => connection.listenForReplies(this.tag, (reply) => this.#onReply(connection, reply))
       const replyTo = message.awaitsReply ? await (this.#replyTo ??= listen()) : undefined
       await connected?.()
       return { confirm: this.#write(connection, message, replyTo, sending) }
     }
-    const written = this.#turn.then(write)
-    this.#turn = written.catch(() => {})
+    const written = this.#writeQueue.then(write)
+    this.#writeQueue = written.catch(() => {})
     await (
       await written
     ).confirm
@@ -100,6 +100,7 @@ export class Sender extends Client {
     const sent = { text, key, headers, awaitsReply, state: 'unconfirmed' }
     const call = { sent, correlationId, isGivenUp: false }
     if (awaitsReply && this.calls.push(call) > CALLS_MAX) this.calls.shift()
+
     sending?.(sent)
     this.sent++
     this.unconfirmed++
@@ -121,11 +122,12 @@ export class Sender extends Client {
    * @param {Connection} connection
    * @param {import('./types.js').Received} message
    */
-  #answered(connection, message) {
+  #onReply(connection, message) {
     if (connection !== this.connection) return
     /** @type {Delivery} */
     const delivery = { ...deliveryOf(message), outcome: 'auto' }
     if (this.log.push(delivery) > LOG_MAX) this.log.shift()
+
     const call = this.calls.find(
       (one) => one.correlationId === message.correlationId && !one.sent.reply && !one.isGivenUp,
     )

@@ -95,12 +95,12 @@ function rabbitSetup(given, place) {
     queue: new Set(setup.definitions.queues.map((one) => one.name)),
   }
   /** @type {(kind: 'queue' | 'exchange', name: string, at: string) => void} */
-  const exists = (kind, name, at) => {
+  const requireExisting = (kind, name, at) => {
     if (!known[kind].has(name)) throw new SetupError(`${place}.${at}`, t(`setup.missing.${kind}`, { name }))
   }
   for (const [at, { source, destination, destination_type }] of setup.definitions.bindings.entries()) {
-    exists('exchange', source, `definitions.bindings[${at}].source`)
-    exists(destination_type, destination, `definitions.bindings[${at}].destination`)
+    requireExisting('exchange', source, `definitions.bindings[${at}].source`)
+    requireExisting(destination_type, destination, `definitions.bindings[${at}].destination`)
   }
   return setup
 }
@@ -124,7 +124,7 @@ const SETUPS = {
 export function checkSetup(broker, given, place = broker) {
   const { services, consumers, producers, ...rest } = object(given, place)
   const clients = list((one, at) => fromQueueClient(broker, one, at), LIMITS.allInstances)
-  const earlier = [...clients(consumers, `${place}.consumers`), ...clients(producers, `${place}.producers`)]
-  const all = checkServices(/** @type {Broker} */ (broker), services, `${place}.services`, earlier)
+  const legacyServices = [...clients(consumers, `${place}.consumers`), ...clients(producers, `${place}.producers`)]
+  const all = checkServices(/** @type {Broker} */ (broker), services, `${place}.services`, legacyServices)
   return /** @type {Setups[Name]} */ ({ ...SETUPS[broker](rest, place), services: all })
 }

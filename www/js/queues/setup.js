@@ -21,9 +21,9 @@ import { checkSetup, isPlainName } from './setup-check.js'
  * @typedef {(text: string) => void} Warn
  */
 
-/** How a STOMP client's selector is stored. */
+/** The prefix with which a STOMP client's selector is stored. */
 const CONVERTING = 'convert_string_expressions:'
-/** How the management API writes bytes that are not text. */
+/** The prefix with which the management API writes bytes that are not text. */
 const NOT_TEXT = 'Not UTF-8, base64 is: '
 /** The destinations that the broker makes by itself. */
 const BROKERS_OWN = { queue: /^(ActiveMQ\.DLQ$|amq\.gen-)/, topic: /^ActiveMQ\.Advisory\./ }
@@ -57,10 +57,10 @@ function clientsIn(broker, vhost) {
  * It starts no queue server in a cluster without queues.
  * @template {Broker} Name
  * @param {Name} broker
- * @param {Warn} [warn] is told what the setups lack or have changed
+ * @param {Warn} [warn] called for anything that the setups leave out or change
  * @param {string} [only] the one virtual host to describe
  * @returns {Promise<Setups[Name][]>}
- * @throws {SetupError} beyond a limit
+ * @throws {SetupError} if a setup exceeds a limit
  */
 export async function describe(broker, warn = () => {}, only = '') {
   if (server.absence || server.waitsForUser || !(server.queues || app.store.model.topics.has(JOURNAL))) return []
@@ -99,7 +99,7 @@ function isInexact(value) {
 }
 
 /**
- * Such as `id (events → audit)`.
+ * Names the arguments whose values are inexact, such as `id (events → audit)`.
  * @param {{ name?: string, source?: string, destination?: string, arguments: object }} entry
  */
 const inexactArguments = ({ name, source, destination, arguments: given }) =>
@@ -113,50 +113,57 @@ const inexactArguments = ({ name, source, destination, arguments: given }) =>
  */
 async function describeVhost(vhost, warn) {
   /** @type {import('./types.js').Definitions} */
-  const all = await getExact(path`definitions/${vhost}`)
+  const definitions = await getExact(path`definitions/${vhost}`)
   const scene = await rabbitScene(vhost)
-  const declared = new Map(all.queues.map((queue) => [queue.name, queue]))
-  // A Kafka topic that is in use becomes a stream.
+
+  const declared = new Map(definitions.queues.map((queue) => [queue.name, queue]))
+  // A Kafka topic that is in use has no definition, so it is described as a stream.
   const lasting = scene.queues.flatMap(
     ({ name, type, arguments: given }) => declared.get(name) ?? (type === 'stream' ? { name, arguments: given } : []),
   )
-  // No client may declare such a name.
+
+  // Leave out server-named queues, because no client may declare a name that begins with `amq.`.
   const serverNamed = lasting.map(({ name }) => name).filter((name) => name.startsWith('amq.'))
   if (serverNamed.length) warn(t('setup.serverNamed', { names: clipped(serverNamed.join(', '), NAMES_CHARS) }))
   const queues = lasting.filter(({ name }) => !name.startsWith('amq.'))
-  const has = {
+
+  const existing = {
     queue: new Set(queues.map(({ name }) => name)),
     exchange: new Set(scene.exchanges.map(({ name }) => name)),
   }
   const { services, ...form } = clientsIn('rabbitmq', vhost)
-  const exchanges = all.exchanges.filter(({ name }) => has.exchange.has(name))
-  const bindings = all.bindings.filter(
-    (one) => has.exchange.has(one.source) && has[one.destination_type].has(one.destination),
+  const exchanges = definitions.exchanges.filter(({ name }) => existing.exchange.has(name))
+  const bindings = definitions.bindings.filter(
+    (one) => existing.exchange.has(one.source) && existing[one.destination_type].has(one.destination),
   )
+
   const inexact = [...exchanges, ...queues, ...bindings].flatMap(inexactArguments)
   if (inexact.length) warn(t('setup.inexact', { names: clipped(inexact.join(', '), NAMES_CHARS) }))
   return {
     vhost,
-    definitions: { exchanges, queues, bindings, policies: all.policies },
+    definitions: { exchanges, queues, bindings, policies: definitions.policies },
     // A killed client may outlast its queue or exchange.
     services: services.flatMap(
-      (one) => withoutPlaces(one, ({ kind, name }) => kind === 'topic' || !has[kind].has(name)) ?? [],
+      (one) => withoutPlaces(one, ({ kind, name }) => kind === 'topic' || !existing[kind].has(name)) ?? [],
     ),
     ...form,
   }
 }
 
 /**
- * The service that would continue a durable subscription as it is; null if STOMP can't ask for that, since any other
- * request would empty it. It acks by hand, because the messages may be those of somebody's program.
+ * The service that would resume a durable subscription unchanged. Returns null if STOMP can't express the subscription,
+ * since subscribing with other settings would empty it. The service acks manually, because the messages may belong to
+ * somebody's program.
  * @param {Scene['queues'][number]} queue
  * @param {string} name
  * @returns {import('../services/types.js').Draft & { name: string } | null}
  */
 export function subscriberOf({ subscription, arguments: given }, name) {
-  const isSame = !('x-jms-no-local' in given) && String(given['x-jms-selector'] ?? CONVERTING).startsWith(CONVERTING)
-  if (!subscription?.name || !isSame || subscription.topics.length !== 1 || !isPlainName(subscription.topics[0]))
+  const isExpressible =
+    !('x-jms-no-local' in given) && String(given['x-jms-selector'] ?? CONVERTING).startsWith(CONVERTING)
+  if (!subscription?.name || !isExpressible || subscription.topics.length !== 1 || !isPlainName(subscription.topics[0]))
     return null
+
   const durable = { clientId: subscription.client_id, name: subscription.name }
   const options = { ack: /** @type {const} */ ('manual'), selector: subscription.selector ?? '', durable }
   return { name, inputs: [{ kind: 'topic', name: subscription.topics[0] }], options }
@@ -176,9 +183,10 @@ export const readsDestination = (setup, { name, subscription }) =>
 async function describeDestinations() {
   const scene = await jmsScene()
   const { services, ...others } = clientsIn('activemq', VHOST)
-  const read = clientsOf('activemq').all.flatMap(({ subscriptions }) => subscriptions)
+  const pageSubscriptions = clientsOf('activemq').all.flatMap(({ subscriptions }) => subscriptions)
+
   for (const queue of scene.queues) {
-    if (!queue.subscription?.name || read.some((one) => readsDestination(one, queue))) continue
+    if (!queue.subscription?.name || pageSubscriptions.some((one) => readsDestination(one, queue))) continue
     const subscriber = subscriberOf(
       queue,
       numbered(
@@ -188,6 +196,7 @@ async function describeDestinations() {
     )
     if (subscriber) services.push(checkService('activemq', { ...subscriber, running: false }))
   }
+
   const topics = clientsOf('activemq').destinations.filter(({ kind }) => kind === 'topic')
   const destinations = [...new Map([...destinationsOf(scene), ...topics].map((one) => [stompName(one), one])).values()]
   const namesOf = (/** @type {string} */ wanted) =>
@@ -209,18 +218,21 @@ export async function apply(broker, given, { replace = false } = {}) {
   const vhost = 'vhost' in setup ? setup.vhost : VHOST
   const clients = clientsOf(broker)
   const forms = formsOf(broker)
+
   clients.isNew = false
   await server.open()
   await clients.runHere()
   const system = clients.system(vhost)
   if (replace) await Promise.all(system.list().map(({ name }) => system.remove(name)))
   await ('vhost' in setup ? declareVhost(setup, replace) : declareDestinations(setup, replace))
+
   forms.set(vhost, { composer: setup.composer, samples: setup.samples })
   forms.show(vhost)
   forms.changed()
+
   for (const service of setup.services) {
     if (!service.options.durable || service.running) continue
-    // A durable subscription begins with its first connection.
+    // A durable subscription exists only after its first connection, so connect a stopped subscriber once.
     await system.put({ ...service, running: true, options: { ...service.options, ack: 'manual' } })
     await system.remove(service.name)
   }
@@ -257,6 +269,7 @@ async function declareDestinations({ queues, topics, services }, replace) {
     for (const { name } of scene.exchanges) await server.api('DELETE', path`tabmq/jms/topics/${name}`).catch(ignoreGone)
     await clients.setDestinations(clients.destinations, false)
   }
+
   /** @type {import('./types.js').Destination[]} */
   const named = [
     ...queues.map((name) => /** @type {const} */ ({ kind: 'queue', name })),
@@ -265,6 +278,7 @@ async function declareDestinations({ queues, topics, services }, replace) {
       ({ inputs, outputs }) => /** @type {import('./types.js').Destination[]} */ ([...inputs, ...outputs]),
     ),
   ]
+
   const destinations = [...new Map(named.map((one) => [stompName(one), one])).values()]
   await clients.setDestinations(destinations, true)
   await Promise.all(destinations.map(({ kind, name }) => server.api('PUT', path`tabmq/jms/${kind}s/${name}`)))
@@ -275,9 +289,9 @@ async function declareDestinations({ queues, topics, services }, replace) {
  * @param {Scene['queues']} queues
  */
 async function deleteQueues(vhost, queues) {
-  // An exclusive queue goes with its connection.
-  const lasting = queues.filter(({ type, exclusive }) => type !== 'stream' && !exclusive)
-  await Promise.all(lasting.map(({ name }) => server.api('DELETE', path`queues/${vhost}/${name}`).catch(ignoreGone)))
+  // Skip exclusive queues, which end with their connections.
+  const deletable = queues.filter(({ type, exclusive }) => type !== 'stream' && !exclusive)
+  await Promise.all(deletable.map(({ name }) => server.api('DELETE', path`queues/${vhost}/${name}`).catch(ignoreGone)))
 }
 
 /** @param {Error & { status?: number }} error */

@@ -12,17 +12,18 @@ import { takes } from './routing.js'
 const DELAYED = 'delayed '
 
 /**
- * What a holder of delayed messages stands for; null for any other subscription.
+ * Decodes the id of a holder of delayed messages (see `holderOf`) into their destination and the place where they wait.
+ * Returns null for any other subscription.
  * @type {(scene: Scene, subscription: string) => { output: Place, waitsIn: Place | null } | null}
  */
-function heldBy({ jms }, subscription) {
+function parseHolder({ jms }, subscription) {
   if (!subscription.startsWith(DELAYED)) return null
   const [kind, name, ms] = JSON.parse(subscription.slice(DELAYED.length))
   return { output: { kind, name }, waitsIn: delayPlaceOf(jms ? 'activemq' : 'rabbitmq', { kind, name }, ms) }
 }
 
 /**
- * What each input of an instance reads. A temporary subscription ends with its connection.
+ * The id of the subscription that each input of an instance reads. A temporary one's id ends with its connection.
  * @param {Instance} instance
  */
 export const readsOf = ({ service, temporaryQueue, tag }) =>
@@ -32,23 +33,23 @@ export const readsOf = ({ service, temporaryQueue, tag }) =>
   })
 
 /**
- * The queues that AMQP's bindings lead to; null if only the broker can tell.
+ * The queues that AMQP's bindings lead to from an exchange, or null if only the broker can tell.
  * @param {Scene} scene
- * @param {string} first
+ * @param {string} firstExchange
  * @param {string | undefined} key undefined if it is not known
  */
-function routed({ exchanges, bindings }, first, key) {
+function routedQueues({ exchanges, bindings }, firstExchange, key) {
   /** @type {Set<string>} */
   const queues = new Set()
-  const reached = new Set([first])
+  const reached = new Set([firstExchange])
   for (const name of reached) {
     const { type = '', alternate_exchange: alternate } = exchanges.find((one) => one.name === name) ?? {}
     if (type !== 'fanout' && (key === undefined || !['direct', 'topic'].includes(type))) return null
-    const taken = bindings.filter(
+    const matching = bindings.filter(
       (one) => one.source === name && !one.implicit && takes(type, String(one.routing_key), key ?? ''),
     )
-    for (const one of taken) (one.destination_type === 'queue' ? queues : reached).add(one.destination)
-    if (!taken.length && alternate) reached.add(alternate)
+    for (const one of matching) (one.destination_type === 'queue' ? queues : reached).add(one.destination)
+    if (!matching.length && alternate) reached.add(alternate)
   }
   return [...queues]
 }
@@ -70,11 +71,13 @@ export function topologyOf(scene, instances, ownerOf) {
       .map((subscription, at) => ({ subscription, instance, input: instance.service.inputs[at] }))
       .filter(({ input }) => input.kind !== 'topic' || hasSubscribed(instance)),
   )
+
   const delays = scene.queues.flatMap(({ name }) => {
     const delay = delayOf('rabbitmq', name)
     return delay ? { name, ...delay } : []
   })
-  const read = new Set(readers.map(({ subscription }) => subscription))
+  const readSubscriptions = new Set(readers.map(({ subscription }) => subscription))
+
   /** @param {string} subscription */
   const placeOf = (subscription) => ({
     kind: /** @type {'queue' | 'topic'} */ (subscription.slice(0, subscription.indexOf(':'))),
@@ -90,7 +93,7 @@ export function topologyOf(scene, instances, ownerOf) {
    */
   function queuesAfter({ kind, name }, key) {
     if (kind === 'topic') return [...queues.keys()].filter((queue) => VIRTUAL.exec(queue)?.[1] === name)
-    if (kind === 'exchange' && name) return routed(scene, name, key)
+    if (kind === 'exchange' && name) return routedQueues(scene, name, key)
     const queue = name || key
     // ActiveMQ creates a missing queue.
     return queue === undefined ? null : scene.jms || queues.has(queue) ? [queue] : []
@@ -110,14 +113,14 @@ export function topologyOf(scene, instances, ownerOf) {
   }
 
   /**
-   * True if a service reads it, or gets its messages when they expire.
+   * True if a service reads this subscription, or gets its messages when they expire.
    * @param {string} subscription
    * @param {string | undefined} key
    * @param {Set<string>} seen
    * @returns {boolean}
    */
   function leadsToService(subscription, key, seen = new Set()) {
-    if (read.has(subscription)) return true
+    if (readSubscriptions.has(subscription)) return true
     if (seen.has(subscription) || typeof queueOf(subscription)?.limits?.message_ttl !== 'number') return false
     const { next = [], routingKey } = deadLettersAfter(subscription, key)
     return next.some((one) => leadsToService(one, routingKey, seen.add(subscription)))
@@ -136,7 +139,7 @@ export function topologyOf(scene, instances, ownerOf) {
   const topology = {
     holderOf: ({ kind, name }, delay) => DELAYED + JSON.stringify([kind, name, delay]),
     arrivalOf(subscription, key = '') {
-      const holder = heldBy(scene, subscription)
+      const holder = parseHolder(scene, subscription)
       const [name] = (holder && queuesAfter(holder.output, key)) ?? []
       const { ready = 0, limits } = queues.get(name) ?? {}
       const isLimited = typeof (limits?.message_ttl ?? limits?.max_length ?? limits?.max_length_bytes) === 'number'
@@ -168,31 +171,33 @@ export function topologyOf(scene, instances, ownerOf) {
       }
     },
     depthOf(subscription, isEarly) {
-      const holder = heldBy(scene, subscription)
+      const holder = parseHolder(scene, subscription)
       if (holder) {
         // These brokers pass a delayed message on when it is due, so nothing is left after that.
         if (!isEarly) return 0
         const { ready = 0, unacked = 0 } = queues.get(holder.waitsIn?.name ?? '') ?? {}
         return ready + unacked + (scene.scheduled ?? 0)
       }
+
       const { kind, name } = placeOf(subscription)
-      if (kind === 'topic') return read.has(subscription) ? Infinity : 0
+      if (kind === 'topic') return readSubscriptions.has(subscription) ? Infinity : 0
       const delayed = delays.filter(({ output }) => output.kind === 'exchange' || output.name === name)
       const stored = [name, `${name}.retry`, ...delayed.map((one) => one.name)].flatMap((one) => queues.get(one) ?? [])
       // The broker has forgotten what a consumer without acks holds.
-      const held = readers.flatMap(({ instance, subscription: own }) =>
-        own === subscription && instance.service.options.ack === 'auto' ? instance.held.length : [],
+      const held = readers.flatMap(({ instance, subscription: readerSubscription }) =>
+        readerSubscription === subscription && instance.service.options.ack === 'auto' ? instance.held.length : [],
       )
       const counts = [...stored.map(({ ready, unacked }) => ready + unacked), ...held]
       return counts.reduce((sum, count) => sum + count, scene.scheduled ?? 0)
     },
     endOf(subscription, key = '', isEarly = false) {
-      const holder = heldBy(scene, subscription)
+      const holder = parseHolder(scene, subscription)
       if (holder) {
         const { output, waitsIn } = holder
         if (isEarly) return { place: waitsIn ?? output, cause: 'removed' }
         return topology.reach(output, key)?.isUnroutable ? { place: output, cause: 'unroutable' } : 'completed'
       }
+
       const place = placeOf(subscription)
       const limits = queueOf(subscription)?.limits
       if (scene.consumers.some(({ queue, tag }) => queue === place.name && !ownerOf(tag))) return 'completed'
@@ -201,7 +206,7 @@ export function topologyOf(scene, instances, ownerOf) {
       if (hasTtl || isCapped)
         return { place, cause: hasTtl === isCapped ? 'removed' : hasTtl ? 'expired' : 'overflowed', hasDied: true }
       if (typeof limits?.delivery_limit !== 'number') return { place, cause: 'removed' }
-      // Every quorum queue has that limit, so a purge is likelier unless the dead letters are there.
+      // Every quorum queue has a delivery limit, so a purge is the likelier cause unless dead letters have arrived.
       const { next = [] } = deadLettersAfter(subscription, undefined)
       const hasDied = next.map(queueOf).some((queue) => queue && queue.ready + queue.unacked > 0)
       return { place, cause: 'discarded', hasDied }

@@ -44,11 +44,11 @@ class Counts extends Poller {
   /** @type {AllCounts | null} */
   value = null
   rates = new Rates({ startsAtZero: true })
-  /** On the page's clock. */
+  /** When the value was loaded, on the page's clock. */
   #loadedAt = 0
 
   /**
-   * For `lastKnown`; null while the value is current.
+   * Why the value is out of date, for `lastKnown`. It is null while the value is current.
    * @returns {import('../state/sources.js').Silence | null}
    */
   get silence() {
@@ -68,6 +68,7 @@ class Counts extends Poller {
   async ask() {
     const value = await askCounts()
     if (value.began_at !== this.value?.began_at) this.rates.restart()
+
     /** @type {Map<string, number>} */
     const counts = new Map()
     for (const family of /** @type {const} */ (['amqp', 'jms']))
@@ -77,6 +78,7 @@ class Counts extends Poller {
       for (const flow of client.flows) counts.set(keyOf(client, flow), totalOf(flow))
     }
     this.rates.take(value.now, counts)
+
     /** @param {string[]} families */
     const ratesOf = (...families) =>
       ['published', 'delivered'].map((count) => this.rates.of(families.map((family) => `${family} ${count}`)))
@@ -85,6 +87,7 @@ class Counts extends Poller {
     this.error = null
     this.#loadedAt = Date.now()
     this.changed()
+
     const [published, delivered] = ratesOf('amqp', 'jms')
     if (published === null || delivered === null) return FIRST_MS
     return Math.max(published, delivered) > BUSY_RATE ? BUSY_EVERY_MS : EVERY_MS

@@ -9,7 +9,7 @@ const AXIS_MIN_MS = 10_000
 /** The rates of rising counters, with a short history for charts. */
 export class Rates {
   /**
-   * Oldest first.
+   * The recent samples, oldest first.
    * @type {{ at: number, counts: Map<string, number> }[]}
    */
   #samples = []
@@ -34,7 +34,7 @@ export class Rates {
    */
   take(at, counts) {
     const last = this.#samples.at(-1)?.at ?? -Infinity
-    // Nobody has watched in between, or the clock was set back.
+    // Start over after a gap in which nobody took samples, or after the clock was set back.
     if (Math.abs(at - last) > WINDOW_MS) {
       this.restart()
       this.#points = this.#points.filter((point) => point.at < at)
@@ -49,7 +49,7 @@ export class Rates {
   }
 
   /**
-   * Per second, of these counts together. Null until the samples span more than `spanMinMs`.
+   * The rate of these counts together, per second. It is null until the samples span more than `spanMinMs`.
    * @param {string[]} keys
    */
   of(keys) {

@@ -14,7 +14,7 @@ const MESSAGES_MAX = 1000
 const BODY_BYTES_MAX = 2048
 /** The most changed messages that one request fetches. If more have changed, the copy has only these. */
 const CHANGES_MAX = 200
-/** The same while that goes on. With fewer changes in one answer, the copy is filled again. */
+/** The limit of changes while the server stays that busy. Once an answer has fewer, the copy is filled again. */
 const BUSY_CHANGES_MAX = 50
 const EVERY_MS = 400
 const BUSY_EVERY_MS = 1500
@@ -22,13 +22,13 @@ const BUSY_EVERY_MS = 1500
 /** Polls the queue server's recording of messages, and keeps a copy of it. */
 class Traffic extends Poller {
   /**
-   * Of the running server.
+   * The messages of the running server, by id.
    * @type {Map<number, Recorded>}
    */
   #current = new Map()
 
   /**
-   * Of servers that have ended, oldest first.
+   * The messages of servers that have ended, oldest first.
    * @type {Map<number, Recorded>}
    */
   #earlier = new Map()
@@ -45,16 +45,16 @@ class Traffic extends Poller {
 
   constructor() {
     super()
-    server.onChange(() => server.isUp || this.#end())
+    server.onChange(() => server.isUp || this.#onRecordingEnded())
   }
 
-  /** Oldest first. It is a new list after each change, and a message that has changed is a new object. */
+  /** The recorded messages, oldest first. Each change makes a new list, and a new object for the changed message. */
   recent() {
     return this.#recent
   }
 
   /**
-   * One message, with as much of its body as is recorded. Null if nothing is known of it.
+   * Fetches one message, with as much of its body as is recorded. Resolves with null if nothing is known of it.
    * @param {string} vhost
    * @param {number} id
    * @returns {Promise<Recorded | null>}
@@ -62,7 +62,7 @@ class Traffic extends Poller {
   async find(vhost, id) {
     let found
     try {
-      if (server.isUp) found = this.#joined(await server.api('GET', `tabmq/traffic/messages/${id}`))
+      if (server.isUp) found = this.#withEarlierSteps(await server.api('GET', `tabmq/traffic/messages/${id}`))
     } catch (error) {
       if (error.status !== 404 && server.isUp) throw error
     }
@@ -78,39 +78,43 @@ class Traffic extends Poller {
     const query = `after=${after}&count=${count}&window=${MESSAGES_MAX}&truncate=${BODY_BYTES_MAX}`
     /** @type {import('./traffic-types.js').Changes} */
     const changes = await server.api('GET', `tabmq/traffic/messages?${query}`)
+
     if (!server.isUp) return EVERY_MS
     if (changes.began_at !== this.#beganAt) {
-      this.#end()
+      this.#onRecordingEnded()
       this.#beganAt = changes.began_at
-      // The version was that of another recording.
+      // The version belonged to another recording, so ask again at once, from the start.
       if (after) return 0
     }
+
     const isCut = changes.cut !== null
     const isFirst = !this.#version
     this.#version = changes.version
     this.#needsRefill = !isRefill && (isCut || this.#needsRefill)
     this.#isCalm = changes.messages.length < BUSY_CHANGES_MAX
     this.#isCut = isCut && !isFirst
-    // A message that may have changed unseen would show a wrong outcome.
+
+    // Drop the messages that may have changed without the page's knowledge, because they would show a wrong outcome.
     const oldest = Math.max(changes.first, changes.first + changes.count - MESSAGES_MAX, (changes.cut ?? -1) + 1)
     const { size } = this.#current
     for (const [id, { number }] of this.#current) if (number < oldest) this.#current.delete(id)
     const isChanged = changes.messages.length > 0 || size !== this.#current.size || isFirst
-    for (const message of changes.messages) this.#current.set(message.id, this.#joined(message))
+    for (const message of changes.messages) this.#current.set(message.id, this.#withEarlierSteps(message))
+
     const { isPartial } = this
     const listedSince = Math.min(...[...this.#current.values()].map(({ at }) => at))
     this.isPartial = isCut || this.#needsRefill || (changes.skipped_at ?? -Infinity) >= listedSince
     this.isLoaded = true
-    if (isChanged || isPartial !== this.isPartial) this.#list()
+    if (isChanged || isPartial !== this.isPartial) this.#rebuildRecent()
     return this.#isCut ? BUSY_EVERY_MS : EVERY_MS
   }
 
   /**
-   * A stored message keeps its id through a restart, so its history goes on.
+   * Prepends a message's steps from before a restart. A stored message keeps its id, so its history continues.
    * @param {Recorded} message
    * @returns {Recorded}
    */
-  #joined(message) {
+  #withEarlierSteps(message) {
     shortenName(message.origin?.sender)
     for (const step of message.steps) if ('client' in step) shortenName(step.client)
     const before = this.#earlier.get(message.id)
@@ -126,7 +130,7 @@ class Traffic extends Poller {
   }
 
   /** The server has ended, and its recording with it. */
-  #end() {
+  #onRecordingEnded() {
     this.#version = 0
     this.#beganAt = 0
     this.#needsRefill = false
@@ -143,10 +147,10 @@ class Traffic extends Poller {
     ]
     this.#earlier = new Map(this.#recent.map(ended))
     this.#current.clear()
-    this.#list()
+    this.#rebuildRecent()
   }
 
-  #list() {
+  #rebuildRecent() {
     const current = [...this.#current.values()].sort((a, b) => a.number - b.number)
     const earlier = this.#needsRefill ? [] : [...this.#earlier.values()].filter(({ id }) => !this.#current.has(id))
     this.#recent = [...earlier, ...current].slice(-MESSAGES_MAX)
@@ -185,11 +189,11 @@ function isFinished({ origin, steps }) {
   for (const step of steps) if (step.queue) last.set(step.queue, step)
   if (!origin && !last.size) return false
   const isMoved = last.size === 1 && steps.at(-1)?.type === 'became'
-  return isMoved || [...last.values()].every((step) => step && isLast(step))
+  return isMoved || [...last.values()].every((step) => step && isFinalStep(step))
 }
 
 /** @param {Step} step */
-function isLast(step) {
+function isFinalStep(step) {
   if (step.type === 'delivered') return !step.needs_ack
   return step.type === 'acked' ? !step.kept : step.type === 'deadLettered' || step.type === 'dropped'
 }

@@ -31,7 +31,7 @@ export class LabCapacity {
    * The names of the places that stay.
    * @type {Map<Limit, Set<string>>}
    */
-  #taken = new Map()
+  #reserved = new Map()
 
   /** @type {Map<Limit, Set<string>>} */
   #leftOut = new Map()
@@ -51,15 +51,16 @@ export class LabCapacity {
   /**
    * The clients that fit. Each gets one instance and its input before any gets more instances or its outputs.
    * @param {Command[]} wanted the most important first
-   * @returns {Map<Command, Command>} what stays of each
+   * @returns {Map<Command, Command>} the trimmed command of each client that fits
    */
   clients(wanted) {
     /** @type {Command[]} */
     const kept = []
     for (const command of wanted) {
       if (kept.length === RULES.limits.clients) this.#leaveOut('clients', command.client)
-      else if (this.#take(needsOf(command), command.client)) kept.push(command)
+      else if (this.#reserve(needsOf(command), command.client)) kept.push(command)
     }
+
     let spare = RULES.limits.clients - kept.length
     return new Map(
       kept.map((command) => {
@@ -87,12 +88,13 @@ export class LabCapacity {
     for (const binding of wanted.filter((one) => one.do === 'bind').sort((a, b) => missing(a) - missing(b))) {
       const name = `${binding.exchange} → ${binding.queue}`
       if (bindings.size === RULES.limits.bindings) this.#leaveOut('bindings', name)
-      else if (this.#take(needsOf(binding), name)) bindings.add(binding)
+      else if (this.#reserve(needsOf(binding), name)) bindings.add(binding)
     }
+
     const kept = wanted.filter((command) => {
       if (command.do === 'bind') return bindings.has(command)
       if (command.do === 'configureGroup') return clients.some(({ group }) => group === command.group)
-      return this.#take(needsOf(command), command[command.do])
+      return this.#reserve(needsOf(command), command[command.do])
     })
     return kept.map((command) => {
       const { deadLetterExchange: name, deadLetterKey: _, ...rest } = command
@@ -107,34 +109,34 @@ export class LabCapacity {
     for (const target of outputs) {
       const place = placeIn(target)
       if (kept.length === RULES.limits.outputs) this.#leaveOut('outputs', `${client} → ${place.name}`)
-      else if (this.#take([place], place.name)) kept.push(target)
+      else if (this.#reserve([place], place.name)) kept.push(target)
     }
     return kept
   }
 
   /**
-   * Takes all of the places, or none and returns false.
+   * Reserves room for all of the places. If one does not fit, it reserves none and returns false.
    * @param {Place[]} places
    * @param {string} name of what needs them
    */
-  #take(places, name) {
-    const taken = new Map(this.#taken)
+  #reserve(places, name) {
+    const reserved = new Map(this.#reserved)
     for (const place of places) {
       const limit = this.#limitOf(place)
-      const names = new Set(taken.get(limit)).add(`${place.kind}/${place.name}`)
+      const names = new Set(reserved.get(limit)).add(`${place.kind}/${place.name}`)
       if (names.size > RULES.limits[limit]) {
         this.#leaveOut(limit, name)
         return false
       }
-      taken.set(limit, names)
+      reserved.set(limit, names)
     }
-    this.#taken = taken
+    this.#reserved = reserved
     return true
   }
 
   /** @param {Place} place */
   #has(place) {
-    return Boolean(this.#taken.get(this.#limitOf(place))?.has(`${place.kind}/${place.name}`))
+    return Boolean(this.#reserved.get(this.#limitOf(place))?.has(`${place.kind}/${place.name}`))
   }
 
   /**

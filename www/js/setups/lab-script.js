@@ -24,11 +24,13 @@ export function scriptOf(scenario) {
   const writer = new Writer(broker)
   /** @type {import('../services/types.js').Service[]} */
   const services = { kafka: scenario, rabbitmq: rabbit, activemq: active }[broker]?.services ?? []
+
   const isKept = (/** @type {string} */ name) => !isForDelays(scenario, name)
-  const bound =
+  const bindings =
     broker === 'rabbitmq' && rabbit ? rabbit.definitions.bindings.filter(({ source }) => isKept(source)) : []
-  writer.expect(bound.map(({ source: name, routing_key: routingKey }) => ({ name, routingKey })))
+  writer.expect(bindings.map(({ source: name, routing_key: routingKey }) => ({ name, routingKey })))
   writer.expect(services.flatMap(({ inputs }) => inputs))
+
   const used = new Set(services.flatMap((one) => placesOf(broker, one).map(({ name }) => name)))
   if (!used.size) used.add(scenario.shown)
   const topics = broker === 'kafka' ? scenario.topics : []
@@ -36,6 +38,7 @@ export function scriptOf(scenario) {
     broker === 'activemq' && active ? [...active.queues, ...active.topics] : topics.map(({ topic }) => topic)
   const unused = places.filter((name) => !used.has(name) && isKept(name))
   if (unused.length) writer.notes.add(t('labSetup.unused', { names: listed(unused) }))
+
   for (const { topic: name, partitions, replicas, configs: config } of topics.filter(({ topic }) => used.has(topic)))
     writer.declare(
       { kind: 'topic', name },
@@ -46,20 +49,22 @@ export function scriptOf(scenario) {
       },
     )
   if (broker === 'rabbitmq' && rabbit) declare(writer, rabbit.definitions, isKept)
-  // Sources have the shortest routing keys, which the readers and the bindings must then use too.
+
+  // Write the sources first: they have the shortest limit for routing keys, and readers and bindings must use the same.
   const kinds = [services.filter(isSource), services.filter((one) => !isSource(one))]
   const parts = kinds.flatMap((kind) =>
     kind.flatMap((service, rank) => writer.clients(service).map((command, part) => ({ service, command, rank, part }))),
   )
-  for (const { source: name, destination, destination_type, routing_key: routingKey } of bound) {
+  for (const { source: name, destination, destination_type, routing_key: routingKey } of bindings) {
     if (destination_type === 'exchange') writer.notes.add(t('labSetup.exchangeBinding', { name, destination }))
     else writer.bind({ kind: 'exchange', name, routingKey }, destination)
   }
-  const room = new LabCapacity(broker)
+
+  const capacity = new LabCapacity(broker)
   // Sources and readers take turns, and each service has a part before any has two.
   const byImportance = parts.toSorted((a, b) => a.part - b.part || a.rank - b.rank)
-  const kept = room.clients(byImportance.map(({ command }) => command))
-  const declarations = room.declarations(writer.declarations, [...kept.values()])
+  const kept = capacity.clients(byImportance.map(({ command }) => command))
+  const declarations = capacity.declarations(writer.declarations, [...kept.values()])
   const clients = parts.flatMap(({ service, command: wanted }) => {
     const command = kept.get(wanted)
     if (!command) return []
@@ -70,6 +75,7 @@ export function scriptOf(scenario) {
     ]
   })
   if (!services.some(isSource)) writer.notes.add(t('labSetup.noSource'))
+
   const faults = [
     ...scenario.links.map(({ lossRatio, ...link }) => ({
       do: 'link',
@@ -78,11 +84,12 @@ export function scriptOf(scenario) {
     })),
     ...[...new Set(scenario.down)].map((id) => ({ do: 'crash', broker: id })),
   ].map((command) => ({ at: SOURCES_AT, ...command }))
+
   const commands = [...declarations, ...clients, ...faults]
-  const handled = services.filter(({ handler }) => handler).map(({ name }) => name)
-  const handlers = handled.length ? [t('labSetup.handlers', { names: handled.join(', ') })] : []
+  const withHandlers = services.filter(({ handler }) => handler).map(({ name }) => name)
+  const handlers = withHandlers.length ? [t('labSetup.handlers', { names: withHandlers.join(', ') })] : []
   const script = { version: SCRIPT_VERSION, seed: 1, cluster: { brokers }, commands }
-  return { script, hasHandlers: handled.length > 0, notes: [...handlers, ...room.notes, ...writer.notes] }
+  return { script, hasHandlers: withHandlers.length > 0, notes: [...handlers, ...capacity.notes, ...writer.notes] }
 }
 
 /**

@@ -27,7 +27,7 @@ export const OPTIONS = 'group kind commit maxPollInterval fromBeginning partitio
   ' ',
 )
 /**
- * Those that it has only for a source.
+ * The options that the Lab has only for a source, which is a service without inputs.
  * @type {Record<Broker, string[]>}
  */
 export const SOURCE_OPTIONS = {
@@ -48,31 +48,31 @@ const CONSUMER_PREFIX = 'Consumer.reader.'
 export const listed = (names) => names.slice(0, 9).fill('…', 8).join(', ')
 
 /**
- * The text as the engine's names have it: a letter first, then letters, digits, dots, hyphens and underscores.
+ * Turns a text into a name that the engine accepts: a letter, then letters, digits, dots, hyphens and underscores.
  * @param {string} text
  */
 const asWord = (text) => text.replace(/[^\p{Alpha}\p{N}._-]/gu, '-').replace(/^(?!\p{Alpha})/u, 'n')
 
 /**
- * The engine counts code points.
+ * Truncates by code points, which is how the engine measures a name.
  * @param {string} text
  * @param {number} max
  */
-const cut = (text, max) => [...text].slice(0, max).join('')
+const truncate = (text, max) => [...text].slice(0, max).join('')
 
 /** @param {string} name */
-const shown = (name) => name.replace(/^(.{60}).+/su, '$1…')
+const abbreviate = (name) => name.replace(/^(.{60}).+/su, '$1…')
 
 /** Writes the commands for one system. `RULES` must be loaded. */
 export class Writer {
   /**
-   * What is different in the Lab, as sentences.
+   * Sentences that tell the user how the Lab's version differs from the system.
    * @type {Set<string>}
    */
   notes = new Set()
 
   /**
-   * What has to come before the clients.
+   * The commands that must run before those of the clients.
    * @type {Command[]}
    */
   declarations = []
@@ -87,11 +87,11 @@ export class Writer {
   #takenNames = new Set()
   #takenClients = new Set(RULES.reserved.clients)
   /** The last number that has made a name unique. */
-  #number = 1
+  #lastSuffix = 1
   #nameMax = fieldOf('queue', 'queue').max
   #destinationMax = fieldOf('sender', 'destination').max
-  /** The routing keys of bindings, and the virtual topics with a queue whose name is too long. */
-  #tight = new Set()
+  /** Names with a lower length limit: routing keys of bindings, and virtual topics whose queue's name is too long. */
+  #needShortName = new Set()
   #declared
 
   /**
@@ -104,46 +104,51 @@ export class Writer {
   }
 
   /**
-   * Takes the places that will be read or bound, which can leave less room for a name.
+   * Registers the places that will be read or bound, because these can lower the length limit of a name.
    * @param {Omit<Place, 'kind'>[]} places
    */
   expect(places) {
     for (const { name, routingKey } of places)
-      this.#tight.add(routingKey || (name !== cut(name, this.#destinationMax) && VIRTUAL_QUEUE.exec(name)?.[2]))
+      this.#needShortName.add(
+        routingKey || (name !== truncate(name, this.#destinationMax) && VIRTUAL_QUEUE.exec(name)?.[2]),
+      )
   }
 
   /**
-   * A name that the engine takes, and that no other thing has got.
+   * Returns a unique name that the engine accepts, and adds a note if it differs from the wanted one.
    * @param {string} wanted
    */
   name(wanted, max = this.#nameMax) {
-    return this.#renamed(wanted, this.#nameOf(wanted, max))
+    return this.#reportRename(wanted, this.#nameOf(wanted, max))
   }
 
   /**
    * The names of a source's keys, with one note for all that change.
-   * @param {string} name whose they are
+   * @param {string} name the source's name
    * @param {string[]} wanted
    */
   #keys(name, wanted) {
     const changed = [...new Set(wanted)].filter((one) => this.#nameOf(one) !== one)
     const [first] = changed
     if (changed.length < 2) return wanted.map((one) => this.name(one))
-    this.notes.add(t('labSetup.keys', { name, count: changed.length, wanted: shown(first), key: this.#nameOf(first) }))
+    this.notes.add(
+      t('labSetup.keys', { name, count: changed.length, wanted: abbreviate(first), key: this.#nameOf(first) }),
+    )
     return wanted.map((one) => this.#nameOf(one))
   }
 
   /** @param {string} wanted */
   #nameOf(wanted, max = this.#nameMax) {
     const name =
-      this.#names.get(`${max}/${wanted}`) ?? this.#unique(wanted, max, (one) => this.#takenNames.has(`${max}/${one}`))
+      this.#names.get(`${max}/${wanted}`) ??
+      this.#uniqueName(wanted, max, (one) => this.#takenNames.has(`${max}/${one}`))
     this.#names.set(`${max}/${wanted}`, name)
     this.#takenNames.add(`${max}/${name}`)
     return name
   }
 
   /**
-   * A name for a client, which leaves room for those of its instances.
+   * A unique name for a client, short enough for its instances to append their numbers.
    * @param {string} wanted
    * @param {number} instances
    */
@@ -151,9 +156,9 @@ export class Writer {
     const max = this.#nameMax - (instances > 1 ? `-${instances}`.length : 0)
     const isTaken = (/** @type {string} */ client) =>
       instancesOf({ client, instances }).some((one) => this.#takenClients.has(one))
-    const client = this.#unique(wanted, max, isTaken)
+    const client = this.#uniqueName(wanted, max, isTaken)
     for (const one of instancesOf({ client, instances })) this.#takenClients.add(one)
-    return this.#renamed(wanted, client)
+    return this.#reportRename(wanted, client)
   }
 
   /**
@@ -161,14 +166,14 @@ export class Writer {
    * @param {number} max
    * @param {(name: string) => boolean} isTaken
    */
-  #unique(wanted, max, isTaken) {
+  #uniqueName(wanted, max, isTaken) {
     // RabbitMQ's own headers exchanges can't be declared with another type.
     const isReserved = this.broker === 'rabbitmq' && ['amq.headers', 'amq.match'].includes(wanted)
     const word = asWord(isReserved ? wanted.replace('.', '-') : wanted)
-    let name = cut(word, max)
+    let name = truncate(word, max)
     while (isTaken(name)) {
-      const suffix = `_${++this.#number}`
-      name = cut(word, Math.max(max - suffix.length, 1)) + suffix
+      const suffix = `_${++this.#lastSuffix}`
+      name = truncate(word, Math.max(max - suffix.length, 1)) + suffix
     }
     return name
   }
@@ -177,14 +182,14 @@ export class Writer {
    * @param {string} wanted
    * @param {string} name
    */
-  #renamed(wanted, name) {
-    if (name !== wanted) this.notes.add(t('labSetup.renamed', { wanted: shown(wanted), name }))
+  #reportRename(wanted, name) {
+    if (name !== wanted) this.notes.add(t('labSetup.renamed', { wanted: abbreviate(wanted), name }))
     return name
   }
 
   /**
-   * The nearest value that the engine takes.
-   * @param {string} name whose it is
+   * Clamps a value to the field's range, and adds a note if that changes it.
+   * @param {string} name the name of the value's owner, for the note
    * @param {Pick<Field, 'name' | 'min' | 'max'>} field
    * @param {number} wanted
    */
@@ -195,6 +200,7 @@ export class Writer {
   }
 
   /**
+   * Adds a note that the Lab does not support these settings.
    * @param {string} name
    * @param {string[]} settings
    */
@@ -209,9 +215,10 @@ export class Writer {
    */
   declare({ kind, name, routingKey }, fields) {
     if (!name || this.broker === 'activemq') return
-    const own = this.name(name)
-    const command = { do: kind, [kind]: own, ...fields }
-    if (!this.#declareOnce(own, command) || kind !== 'exchange') return
+    const labName = this.name(name)
+    const command = { do: kind, [kind]: labName, ...fields }
+    if (!this.#declareOnce(labName, command) || kind !== 'exchange') return
+
     const type = fields?.type ?? /^amq\.(\w+)$/.exec(name)?.[1] ?? (routingKey ? 'topic' : 'fanout')
     const isKnown = /** @type {unknown[]} */ (fieldOf('exchange', 'type').kind).includes(type)
     if (!isKnown) this.notes.add(t('labSetup.exchangeType', { name, type }))
@@ -219,7 +226,7 @@ export class Writer {
   }
 
   /**
-   * Returns false if it was declared before.
+   * Adds a declaration. Returns false if the name is already declared.
    * @param {string} name
    * @param {Command} command
    */
@@ -236,18 +243,20 @@ export class Writer {
    */
   clients(service) {
     const side = service.inputs.length ? 'inputs' : 'outputs'
-    const bound = service.inputs.filter(({ kind }) => kind === 'exchange')
+    const exchanges = service.inputs.filter(({ kind }) => kind === 'exchange')
     const name = this.#clientName(service.name, service.instances)
-    const parts = service[side].filter((one) => !bound.includes(one)).map((one) => ({ ...service, [side]: [one] }))
-    for (const instance of bound.length ? instancesOf({ client: name, instances: service.instances }) : []) {
+    const parts = service[side].filter((one) => !exchanges.includes(one)).map((one) => ({ ...service, [side]: [one] }))
+
+    for (const instance of exchanges.length ? instancesOf({ client: name, instances: service.instances }) : []) {
       // RabbitMQ refuses a queue whose name begins with `amq.`.
       /** @type {Place} */
       const queue = { kind: 'queue', name: `${instance}.queue`.replace(/^amq\./, 'amq-') }
       this.declare(queue)
-      for (const exchange of bound.filter((one) => one.name)) this.bind(exchange, queue.name)
+      for (const exchange of exchanges.filter((one) => one.name)) this.bind(exchange, queue.name)
       this.notes.add(t('labSetup.temporary', { name }))
       parts.push({ ...service, instances: 1, inputs: [queue] })
     }
+
     if (parts.length > 1) this.notes.add(t('labSetup.split', { name, parts: parts.length }))
     return parts.map((part, at) =>
       this.#client(part, at ? this.#clientName(`${name}.${at + 1}`, part.instances) : name),
@@ -272,14 +281,14 @@ export class Writer {
   #pattern(wanted) {
     const { max } = fieldOf('bind', 'pattern')
     if (!/[*#]/.test(wanted)) return this.#routingKey(wanted, max)
-    // Its words change as those of the keys do.
+    // Replace the characters that `asWord` replaces in keys, so that the pattern still matches them.
     const pattern = wanted.replace(/[^\p{Alpha}\p{N}._*#-]/gu, '-').replace(/^(?![\p{Alpha}*#])/u, 'n')
-    const isShort = pattern === cut(pattern, max)
-    return this.#renamed(wanted, isShort ? pattern : cut(pattern, max - 1).replace(/[^.]*$/, '#'))
+    const isShort = pattern === truncate(pattern, max)
+    return this.#reportRename(wanted, isShort ? pattern : truncate(pattern, max - 1).replace(/[^.]*$/, '#'))
   }
 
   /**
-   * A key keeps the shorter name that a source or a queue has needed for it.
+   * Reuses the name that a source or a queue already has for this key. Otherwise makes one within `max`.
    * @param {string} wanted
    * @param {number} max
    */
@@ -299,21 +308,26 @@ export class Writer {
       instances,
       inputs: [input],
     } = service
+
     /** @type {NonNullable<Draft['options']>} */
     const options = service.options
-    const has = [...OPTIONS, ...(input ? [] : SOURCE_OPTIONS[broker])]
-    const usual = Object.entries(defaultsOf(broker).options)
+    const supported = [...OPTIONS, ...(input ? [] : SOURCE_OPTIONS[broker])]
+    const defaults = Object.entries(defaultsOf(broker).options)
     this.lacks(
       name,
-      usual.flatMap(([one, value]) => (has.includes(one) || isSame(value, Reflect.get(options, one)) ? [] : one)),
+      defaults.flatMap(([one, value]) =>
+        supported.includes(one) || isSame(value, Reflect.get(options, one)) ? [] : one,
+      ),
     )
-    const retries = input && retryQueueOf(broker, service, input)
-    if (retries) this.declare(retries, { deadLetterKey: this.name(input.name) })
+
+    const retryQueue = input && retryQueueOf(broker, service, input)
+    if (retryQueue) this.declare(retryQueue, { deadLetterKey: this.name(input.name) })
     const partitions = options.partitions && this.within(name, fieldOf('topic', 'partitions'), options.partitions)
     for (const place of placesOf(broker, service)) this.declare(place, { partitions })
+
     const kind = CLIENTS[broker][input ? 1 : 0]
     const fields = { client, instances, ...(input ? this.#reader(service, options) : this.#source(service, options)) }
-    // Without its defaults, a plain client needs no new version of scripts.
+    // Omit fields that have their default, so that a plain client does not require a newer script version.
     const needed = Object.entries(fields).filter(
       ([field, value]) => String(value ?? '') && value !== fieldOf(kind, field).default,
     )
@@ -329,16 +343,18 @@ export class Writer {
     { acks, linger = 0, idempotent, persistent, headers = {} },
   ) {
     const kind = CLIENTS[this.broker][0]
-    const turns = (template = '') => {
+    // Expands a template for successive messages, and returns the shortest prefix whose repetition gives them all.
+    const cycleOf = (template = '') => {
       const length = period || template.includes('{n}') ? this.within(name, KEYS, period || Infinity) : KEYS.max
       const all = Array.from({ length: template ? length : 0 }, (_, at) => fill(template, at + 1))
       return all.slice(0, all.findIndex((_, last) => all.every((one, at) => one === all[at % (last + 1)])) + 1)
     }
-    const keys = () => this.#keys(name, turns(key))
+    const keys = () => this.#keys(name, cycleOf(key))
     const pace = {
       everyMs: this.within(name, fieldOf(kind, 'everyMs'), 1000 / rate),
       count: count ? this.within(name, fieldOf(kind, 'count'), count) : null,
     }
+
     if (this.broker === 'kafka')
       return {
         topic: this.name(output.name),
@@ -349,23 +365,25 @@ export class Writer {
         idempotent: idempotent && null,
         lingerMs: this.within(name, fieldOf(kind, 'lingerMs'), linger),
       }
+
     if (this.broker === 'rabbitmq') {
       if (key) this.lacks(name, ['key'])
       const to = output.name && this.name(output.name)
       if (output.kind === 'queue') return { keys: [to], ...pace, persistent }
       return {
         exchange: to,
-        keys: this.#keys(name, turns(output.routingKey)),
+        keys: this.#keys(name, cycleOf(output.routingKey)),
         ...pace,
         persistent,
       }
     }
+
     const property = Object.keys(headers).find((one) => isProperty(one) && headers[one] !== '')
     this.lacks(
       name,
       Object.keys(headers).filter((one) => one !== property),
     )
-    const wanted = turns(property && String(headers[property]))
+    const wanted = cycleOf(property && String(headers[property]))
     const words = wanted.filter((one) => !/^-?\d+$/.test(one) || !Number.isSafeInteger(Number(one)))
     const names = this.#keys(name, words)
     const values = wanted.map((one) => names[words.indexOf(one)] ?? Number(one))
@@ -392,9 +410,10 @@ export class Writer {
       failureRate,
       retry,
     } = service
-    const dead = deadLettersOf(broker, service)
-    const retries = retryQueueOf(broker, service, input)
+    const deadLetters = deadLettersOf(broker, service)
+    const retryQueue = retryQueueOf(broker, service, input)
     const field = (/** @type {string} */ one) => fieldOf(CLIENTS[broker][1], one)
+
     const work = {
       workMs: this.within(name, field('workMs'), service.workMs || field('workMs').min),
       outputs: service.outputs.filter((one) => one.name || one.routingKey).map((one) => this.#target(one)),
@@ -402,16 +421,18 @@ export class Writer {
         failPercent: this.within(name, { ...field('failPercent'), min: 1 }, failureRate * 100),
         retries: retry.retries,
         retryMs: this.within(name, field('retryMs'), retry.delayMs),
-        retryQueue: retries && this.name(retries.name),
+        retryQueue: retryQueue && this.name(retryQueue.name),
         // ActiveMQ moves a message itself after a NACK, and RabbitMQ's workers reject what they don't copy.
-        deadLetters: broker === 'activemq' ? null : dead && this.#target(dead),
-        skips: !dead && broker !== 'rabbitmq',
+        deadLetters: broker === 'activemq' ? null : deadLetters && this.#target(deadLetters),
+        skips: !deadLetters && broker !== 'rabbitmq',
       }),
     }
+
     if (ack === 'manual') this.notes.add(t('labSetup.manual', { name }))
     const autoAck = ack === 'auto'
     if (broker === 'rabbitmq') return { queue: this.name(input.name), ...work, prefetch, autoAck }
-    const isTooLong = selector && selector !== cut(selector, field('selector').max)
+
+    const isTooLong = selector && selector !== truncate(selector, field('selector').max)
     if (isTooLong) this.lacks(name, ['selector'])
     if (broker === 'activemq')
       return {
@@ -422,6 +443,7 @@ export class Writer {
         selector: isTooLong || !selector?.trim() ? null : selector,
         durable: Boolean(durable) && input.kind === 'topic',
       }
+
     const group = this.name(groupOf(service))
     // The Lab's workers don't extend their locks, which last only 2 s by default.
     const config = {
@@ -446,23 +468,24 @@ export class Writer {
     if (this.broker === 'activemq') return `/${kind}/${this.#destination(name)}`
     const key = fill(routingKey, 1)
     if (key !== routingKey) this.notes.add(t('labSetup.oneKey', { wanted: routingKey, key }))
-    const { max } = this.#tight.has(key) ? fieldOf('bind', 'pattern') : fieldOf('worker', 'outputs')
+    const { max } = this.#needShortName.has(key) ? fieldOf('bind', 'pattern') : fieldOf('worker', 'outputs')
     if (name) return `/${kind}/${this.name(name)}${key && `/${this.#routingKey(key, max)}`}`
     this.declare({ kind: 'queue', name: key })
     return `/queue/${this.name(key)}`
   }
 
   /**
-   * An ActiveMQ name. The queue of a virtual topic keeps its form, by which it gets the topic's messages.
+   * The Lab's name for an ActiveMQ destination. A virtual topic's queue keeps the form `Consumer.NAME.TOPIC`, because
+   * the broker routes the topic's messages by that name.
    * @param {string} wanted
    * @returns {string}
    */
   #destination(wanted) {
     const max = this.#destinationMax
     const [, consumer, virtual] = VIRTUAL_QUEUE.exec(wanted) ?? []
-    if (!virtual) return this.name(wanted, this.#tight.has(wanted) ? max - CONSUMER_PREFIX.length : max)
+    if (!virtual) return this.name(wanted, this.#needShortName.has(wanted) ? max - CONSUMER_PREFIX.length : max)
     const topic = this.#destination(virtual)
-    if (topic === virtual && wanted === cut(asWord(wanted), max)) return wanted
+    if (topic === virtual && wanted === truncate(asWord(wanted), max)) return wanted
     return `Consumer.${this.name(consumer, max - [...`Consumer..${topic}`].length)}.${topic}`
   }
 }
@@ -474,7 +497,7 @@ export class Writer {
 function isProperty(name) {
   const { properties, prefixes } = RULES.reserved
   const isReserved = properties.includes(name) || prefixes.some((prefix) => name.startsWith(prefix))
-  return !isReserved && !/[.-]/.test(name) && name === cut(asWord(name), fieldOf('sender', 'property').max)
+  return !isReserved && !/[.-]/.test(name) && name === truncate(asWord(name), fieldOf('sender', 'property').max)
 }
 
 /**
@@ -490,7 +513,7 @@ export function placeIn(target) {
 }
 
 /**
- * As much of a client's command as a service can say.
+ * Converts a client's command to a service, and leaves out what a service cannot express.
  * @param {Broker} broker
  * @param {Command} command
  * @returns {Draft}
@@ -509,6 +532,7 @@ export function draftOf(broker, command) {
     protocol,
     acks = 'all',
   } = command
+
   const number = (/** @type {string} */ field) => Number(command[field] ?? fieldOf(command.do, field)?.default) || 0
   const inTurn = (/** @type {unknown[]} */ words = []) => (words.length > 1 ? `{${words.join('|')}}` : words.join())
   const key = inTurn(command.keys)
@@ -520,6 +544,7 @@ export function draftOf(broker, command) {
           ? `/queue/${queue ?? key}`
           : `/exchange/${exchange ?? ''}/${key}`),
   )
+
   const options = {
     ...command,
     kind: protocol === 'cooperative' ? 'classic' : protocol,
@@ -531,11 +556,12 @@ export function draftOf(broker, command) {
     durable: command.durable ? { clientId: client, name: client } : null,
     headers: property ? { [property]: inTurn(command.values) } : {},
   }
-  const own = Object.entries(defaultsOf(broker).options).map(([name, usual]) => [
+  const optionEntries = Object.entries(defaultsOf(broker).options).map(([name, defaultValue]) => [
     name,
-    Reflect.get(options, name) ?? usual,
+    Reflect.get(options, name) ?? defaultValue,
   ])
-  const draft = { name: client, instances, options: Object.fromEntries(own) }
+  const draft = { name: client, instances, options: Object.fromEntries(optionEntries) }
+
   if (command.do === CLIENTS[broker][0])
     return {
       ...draft,
@@ -544,6 +570,7 @@ export function draftOf(broker, command) {
       count: number('count'),
       key: broker === 'rabbitmq' ? '' : key,
     }
+
   const deadLetters = broker === 'activemq' ? !command.skips : Boolean(command.deadLetters)
   return {
     ...draft,

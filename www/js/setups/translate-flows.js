@@ -21,7 +21,7 @@ export const systemOf = (scenario) =>
   (scenario.broker === 'kafka' ? scenario : scenario[scenario.broker][0])?.services ?? []
 
 /**
- * True for a place that only holds the delayed messages of handlers, which make it again.
+ * True for a place that only holds the delayed messages of handlers, which create it again when they need it.
  * @param {Setups} scenario
  * @param {string} name
  */
@@ -31,7 +31,7 @@ export const isForDelays = (scenario, name) =>
 
 /**
  * @param {Setups} scenario
- * @param {AddNote} note is told what the flows leave out
+ * @param {AddNote} note called for anything that the flows leave out
  */
 export function flowsOf(scenario, note) {
   const { broker } = scenario
@@ -51,12 +51,13 @@ export function flowsOf(scenario, note) {
 
   for (const { outputs } of services) outputs.forEach(flowTo)
   for (const place of services.flatMap((one) => deadLettersOf(broker, one) ?? [])) flowTo(place)
+
   const written = [...flows]
   for (const service of services)
     for (const input of service.inputs) {
-      const isOwn = broker !== 'kafka' && input.kind !== 'queue'
+      const hasPrivateQueue = broker !== 'kafka' && input.kind !== 'queue'
       const id = input.kind === 'queue' ? `queue ${input.name}` : `group ${groupOf(service)}`
-      const isTemporary = isOwn && !('durable' in service.options && service.options.durable)
+      const isTemporary = hasPrivateQueue && !('durable' in service.options && service.options.durable)
       const feeding = written.filter(({ place }) => reaches(place, input))
       if (!feeding.length) note('unfed', service.name)
       for (const flow of feeding.length ? feeding : [flowTo(input)]) {
@@ -69,6 +70,7 @@ export function flowsOf(scenario, note) {
         subscription.inputs.set(service, input)
       }
     }
+
   return { flows, flowTo }
 }
 
@@ -83,23 +85,26 @@ function plainRouting({ broker, topics, services }, note) {
     for (const { topic, configs } of topics.filter(({ topic }) => used.includes(topic)))
       for (const name of Object.keys(configs))
         if (!/^(retention|segment)\./.test(name)) note('lost', `${name} (${topic})`)
+
   return (output, input) =>
     isSamePlace(output, input) ||
     (output.kind === 'topic' && input.kind === 'queue' && VIRTUAL.exec(input.name)?.[1] === output.name)
 }
 
 /**
- * Only the broker evaluates patterns and headers, so such a binding lets everything pass.
+ * The routing of RabbitMQ. Only the broker evaluates patterns and headers, so such a binding passes everything here.
  * @type {typeof plainRouting}
  */
 function amqpRouting(scenario, note) {
   const [setup] = scenario.rabbitmq
   if (!setup) return isSamePlace
   const { exchanges, queues, bindings, policies } = setup.definitions
-  const retries = setup.services.flatMap((one) => one.inputs.map((input) => retryQueueOf('rabbitmq', one, input)?.name))
+  const retryQueues = setup.services.flatMap((one) =>
+    one.inputs.map((input) => retryQueueOf('rabbitmq', one, input)?.name),
+  )
   for (const { name, arguments: given } of [...exchanges, ...queues])
     for (const [key, value] of Object.entries(given))
-      if (!retries.includes(name) && !isForDelays(scenario, name) && value !== 'classic')
+      if (!retryQueues.includes(name) && !isForDelays(scenario, name) && value !== 'classic')
         note('lost', `${key} (${name})`)
   for (const { name, definition } of policies) note('lost', ...Object.keys(definition).map((key) => `${key} (${name})`))
 

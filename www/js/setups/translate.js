@@ -16,12 +16,12 @@ import { flowsOf, systemOf } from './translate-flows.js'
  */
 
 const LOSSES = ['lost', 'filter', 'selector', 'temporary', 'rate', 'sharedDead']
-/** The flows express these. */
+/** The options that are not copied, because the flows already express them. */
 const ROUTING_OPTIONS = ['group', 'kind', 'partitions', 'durable']
 const QUEUE_RATE_MAX = 1000
 
 /**
- * Each service gets the same messages as before, or a note says why not.
+ * Translates a scenario so that each service gets the same messages as before. Where it can't, a note says why.
  * @param {Scenario} scenario
  * @param {Broker} to
  * @returns {{ scenario: Scenario, notes: Note[] }}
@@ -31,13 +31,15 @@ export function translate(scenario, to) {
   const from = scenario.broker
   const services = systemOf(scenario)
   if (from === to) return { scenario, notes: [] }
+
   /** @type {Map<string, Set<string>>} */
-  const noted = new Map()
+  const namesByNote = new Map()
   /** @type {AddNote} */
-  const note = (kind, ...names) => names.forEach((name) => noted.set(kind, (noted.get(kind) ?? new Set()).add(name)))
+  const note = (kind, ...names) =>
+    names.forEach((name) => namesByNote.set(kind, (namesByNote.get(kind) ?? new Set()).add(name)))
   const { flows, flowTo } = flowsOf(scenario, note)
   const serviceName = namer(note, (name) => byteLength(name) <= LIMITS.clientNameBytes)
-  const copies = services.map((one) => ({ ...carriedOver(one, from, to, note), name: serviceName(one.name) }))
+  const copies = services.map((one) => ({ ...copyService(one, from, to, note), name: serviceName(one.name) }))
   const copyOf = (/** @type {Service} */ service) => copies[services.indexOf(service)]
   const failing = services.filter((one) => deadLettersOf(from, one))
   const target = new Target(to, note)
@@ -45,25 +47,28 @@ export function translate(scenario, to) {
   const outputs = new Map()
 
   for (const flow of flows) {
-    const dead = failing
+    const deadLetterPlaces = failing
       .filter((one) => deadLettersOf(from, one)?.name === flow.place.name)
       .flatMap((one) => deadLettersOf(to, { ...one, name: copyOf(one).name }) ?? [])
-    const places = dead.length ? null : target.add(flow)
-    outputs.set(flow, places?.output ?? dead[0])
+    const places = deadLetterPlaces.length ? null : target.add(flow)
+    outputs.set(flow, places?.output ?? deadLetterPlaces[0])
     const isShared =
-      (to !== 'kafka' && flow.subscriptions.length > 1) || (to === 'activemq' && failing.length > dead.length)
+      (to !== 'kafka' && flow.subscriptions.length > 1) ||
+      (to === 'activemq' && failing.length > deadLetterPlaces.length)
     for (const [at, { readers, inputs }] of flow.subscriptions.entries()) {
-      const own = readers.map(copyOf)
+      const readerCopies = readers.map(copyOf)
       for (const reader of readers) {
         const alias = aliasOf(inputs.get(reader) ?? flow.place)
-        copyOf(reader).inputs.push(...(places ? [places.inputs[at]] : dead).map((place) => ({ ...place, alias })))
+        copyOf(reader).inputs.push(
+          ...(places ? [places.inputs[at]] : deadLetterPlaces).map((place) => ({ ...place, alias })),
+        )
       }
-      if (dead.length && isShared) note('sharedDead', ...own.map(({ name }) => name))
-      if (to !== 'kafka' || own.length === 1) continue
+      if (deadLetterPlaces.length && isShared) note('sharedDead', ...readerCopies.map(({ name }) => name))
+      if (to !== 'kafka' || readerCopies.length === 1) continue
       // A service has only one group, so groups that overlap become one.
-      const groups = own.map(({ name, options }) => options.group ?? name)
+      const groups = readerCopies.map(({ name, options }) => options.group ?? name)
       for (const { name, options } of copies) if (groups.includes(options.group ?? name)) options.group = groups[0]
-      note('group', ...own.map(({ name }) => name))
+      note('group', ...readerCopies.map(({ name }) => name))
     }
   }
   for (const one of services)
@@ -85,12 +90,12 @@ export function translate(scenario, to) {
   const losses = from === 'rabbitmq' && routesByKey(scenario) ? [...LOSSES, 'handlerKey'] : LOSSES
   return {
     scenario: read({ brokers: scenario.brokers, broker: to, ...setups[to] }).scenario,
-    notes: [...noted].map(([kind, names]) => ({ kind, names: [...names], isLoss: losses.includes(kind) })),
+    notes: [...namesByNote].map(([kind, names]) => ({ kind, names: [...names], isLoss: losses.includes(kind) })),
   }
 }
 
 /**
- * False if a routing key is at most the name of a queue.
+ * True if the system uses routing keys for more than naming a queue.
  * @param {Scenario} scenario of RabbitMQ
  */
 function routesByKey(scenario) {
@@ -102,48 +107,50 @@ function routesByKey(scenario) {
 }
 
 /**
- * A service without its places.
+ * Copies a service for another broker. The caller fills in its inputs and outputs.
  * @param {Service} service
  * @param {Broker} from
  * @param {Broker} to
  * @param {AddNote} note
  */
-function carriedOver(service, from, to, note) {
+function copyService(service, from, to, note) {
   const { name, key, retry } = service
-  const [usual, known] = [from, to].map((broker) => defaultsOf(broker).options)
+  const [sourceDefaults, targetDefaults] = [from, to].map((broker) => defaultsOf(broker).options)
   /** @type {Record<string, unknown>} */
   const options = {}
   for (const [option, value] of Object.entries(service.options)) {
-    if (ROUTING_OPTIONS.includes(option) || JSON.stringify(value) === JSON.stringify(usual[option])) continue
+    if (ROUTING_OPTIONS.includes(option) || JSON.stringify(value) === JSON.stringify(sourceDefaults[option])) continue
     if (option === 'selector') note('selector', name)
-    else if (option in known) options[option] = value
+    else if (option in targetDefaults) options[option] = value
     else note('lost', `${option} (${name})`)
   }
-  // STOMP's headers are texts.
+
+  // STOMP's headers can only be strings.
   options.headers &&= Object.fromEntries(
     Object.entries(options.headers).map(([name, value]) => [
       name,
       typeof value === 'string' ? value : JSON.stringify(value),
     ]),
   )
+
   const rate = to === 'kafka' ? service.rate : Math.min(service.rate, QUEUE_RATE_MAX)
   if (rate < service.rate) note('rate', name)
   if (from === 'rabbitmq' && service.handler) note('handlerKey', name)
   if (isSource(service) && key) note(`${to}Key`, name)
   if (!isSource(service) && canFail(service) && retry.retries)
     note(to === 'rabbitmq' ? 'retryLater' : 'retryInPlace', name)
-  const dead = deadLettersOf(to, service)
-  if (dead) note(to === 'activemq' ? 'brokersDead' : 'ownDead', dead.name)
+  const deadLetters = deadLettersOf(to, service)
+  if (deadLetters) note(to === 'activemq' ? 'brokersDead' : 'ownDead', deadLetters.name)
   return { ...service, rate, options, inputs: /** @type {Place[]} */ ([]) }
 }
 
 /**
- * A name that every broker takes, and that means nothing special to one.
+ * Makes a name that every broker accepts, and that has no special meaning to any.
  * @param {string} name
  */
 const slug = (name) =>
   name
-    // The blanks of a routing key, such as `{info|error}`.
+    // Remove the placeholders of a routing key, such as `{info|error}`.
     .replace(/\.?\{[^{}]*\}/g, '')
     .replace(/[^\w.-]+/g, '-')
     .replace(/^([_.-]|amq\.|ActiveMQ\.|VirtualTopic\.|Consumer\.)+|[.-]+$/g, '')
@@ -189,7 +196,7 @@ class Target {
   }
 
   /**
-   * Returns where to send, and what each subscription reads.
+   * Declares the places for a flow. Returns where to send, and what each subscription reads.
    * @param {Flow} flow
    * @returns {{ output: Place, inputs: Place[] }}
    */
@@ -199,23 +206,26 @@ class Target {
     const lasting = subscriptions.filter(({ isTemporary }) => !isTemporary)
     /**
      * @param {Place['kind']} kind
-     * @param {string} noted
+     * @param {string} noteKind
      */
-    const onePlace = (kind, noted) => {
-      note(noted, name)
+    const onePlace = (kind, noteKind) => {
+      note(noteKind, name)
       return { output: { kind, name }, inputs: subscriptions.map(() => ({ kind, name })) }
     }
+
     if (broker === 'kafka') {
       const members = subscriptions.map(({ readers }) => readers.reduce((sum, { instances }) => sum + instances, 0))
       this.topics.push({ topic: name, partitions: Math.max(3, ...members) })
       for (const { readers, isTemporary } of subscriptions) if (isTemporary) note('temporary', readers[0].name)
       return onePlace('topic', 'topic')
     }
+
     if (subscriptions.length <= 1 && lasting.length === subscriptions.length) {
       this.queues.push({ name })
       return onePlace('queue', 'queue')
     }
     if (broker === 'activemq' && !lasting.length) return onePlace('topic', 'jmsTopic')
+
     /** @type {Place} */
     const output = broker === 'rabbitmq' ? { kind: 'exchange', name } : { kind: 'topic', name: `VirtualTopic.${name}` }
     note(broker === 'rabbitmq' ? 'fanout' : 'virtual', output.name)

@@ -33,34 +33,34 @@ class Elsewhere extends View {
   #isTakingOver = false
 
   /**
-   * Where the command that this page has lost runs now.
+   * The address at which the command that served this page runs now, after the page has lost it.
    * @type {URL | null}
    */
-  #found = null
+  #restartedAt = null
 
   #timer = 0
 
   connectedCallback() {
     super.connectedCallback()
     if (!restartKey()) return
-    this.#timer = window.setInterval(() => app.source.role === 'closed' && this.#follow(), ASK_EVERY_MS)
+    this.#timer = window.setInterval(() => app.source.role === 'closed' && this.#followRestart(), ASK_EVERY_MS)
     this.own(() => clearInterval(this.#timer))
   }
 
-  async #follow() {
-    const found = (this.#found = await runningAt())
+  async #followRestart() {
+    const address = (this.#restartedAt = await runningAt())
     // The command still runs, and has only disconnected this page.
-    if (found?.port === location.port && mayReload()) {
+    if (address?.port === location.port && mayReload()) {
       clearInterval(this.#timer)
       return location.reload()
     }
-    if (found && found.port !== location.port) {
-      found.searchParams.set('lang', lang())
-      found.hash = location.hash
-      // Another port has another localStorage.
+    if (address && address.port !== location.port) {
+      address.searchParams.set('lang', lang())
+      address.hash = location.hash
+      // Move there only if the user has no saved work, because another port has another localStorage.
       if (!hasOwnWork()) {
         clearInterval(this.#timer)
-        return location.replace(found)
+        return location.replace(address)
       }
     }
     this.requestUpdate()
@@ -86,13 +86,13 @@ class Elsewhere extends View {
     const openHere = () => visit(withOption('takeOver', 'yes'))
     if (!source.can('runInBrowser')) {
       if (source.role !== 'closed') return ''
-      if (!restartKey() || this.#found?.port === location.port)
+      if (!restartKey() || this.#restartedAt?.port === location.port)
         return notice('ended', t('shell.ended'), button('again', t('shell.again'), reload))
-      if (!this.#found) return notice('ended', t('shell.awaitsRestart'))
+      if (!this.#restartedAt) return notice('ended', t('shell.awaitsRestart'))
       return notice(
         'restarted',
         t('shell.restarted'),
-        html`<a href=${this.#found.href} target="_blank">${t('share.newTab')}</a>`,
+        html`<a href=${this.#restartedAt.href} target="_blank">${t('share.newTab')}</a>`,
       )
     }
     const takeOver = button('take-over', t('shell.takeOver'), () => this.#takeOver())

@@ -19,7 +19,7 @@ import { ENTRIES, ROUTES, TABS } from './routes.js'
  */
 
 /**
- * Paths in a box of 24.
+ * SVG paths in a box of 24 by 24.
  * @type {Record<string, string>}
  */
 const ICONS = {
@@ -39,7 +39,7 @@ const WIDE = '(width >= 1240px)'
 const icon = (/** @type {string} */ name) =>
   html`<svg viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]}></path></svg>`
 
-/** The package's copy of the page has no docs. They open in a new tab, because leaving this one stops its brokers. */
+/** The link to the docs, which the package's copy of the page lacks. A new tab keeps this tab's brokers running. */
 function docsLink() {
   const url = document.querySelector('link[rel=help]')?.getAttribute('href')
   if (!url) return ''
@@ -59,10 +59,10 @@ class Header extends View {
   static properties = { shown: {}, broker: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
 
   /**
-   * Each broker's Inspect opens at the view at which it was left.
+   * The view at which each broker's Inspect was left, and at which it opens again.
    * @type {Partial<Record<Broker, string>>}
    */
-  #inspected = {}
+  #lastInspectPath = {}
 
   #wide = matchMedia(WIDE)
 
@@ -87,7 +87,7 @@ class Header extends View {
         run: () => (entry === 'share' ? this.#share() : navigate(this.#address(entry))),
       })),
       { key: 'B', label: () => t('keys.broker'), run: () => this.#nextBroker() },
-      { key: 'P', label: () => t('keys.pause'), run: () => this.#pause() },
+      { key: 'P', label: () => t('keys.pause'), run: () => this.#togglePause() },
       { key: 'T', label: () => t('keys.theme'), run: () => this.#nextTheme() },
     ]
     for (const key of keys) this.own(addKey({ ...key, isChord: true }))
@@ -101,14 +101,14 @@ class Header extends View {
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
     const path = this.shown === 'traffic' ? pathOf('traffic', this.broker) : this.shown
-    if (TABS[this.broker].some(({ views }) => views.includes(path))) this.#inspected[this.broker] = path
+    if (TABS[this.broker].some(({ views }) => views.includes(path))) this.#lastInspectPath[this.broker] = path
     if (changed.has('shown') && ROUTES.get(this.shown)?.entry === 'learn') markDone('learn')
     if (changed.has('readyMs') && this.readyMs !== null)
       this.own(app.store.watch(['page', 'brokers', 'links'], () => this.requestUpdate()))
   }
 
   render() {
-    const here = ROUTES.get(this.shown)
+    const shownRoute = ROUTES.get(this.shown)
     const link = (/** @type {string} */ entry) =>
       entry === 'share'
         ? html`<button type="button" data-entry="share" aria-haspopup="dialog" @click=${this.#share}>
@@ -117,10 +117,10 @@ class Header extends View {
         : html`<a
             href=${this.#address(entry)}
             data-entry=${entry}
-            aria-current=${here?.entry === entry ? 'true' : nothing}
+            aria-current=${shownRoute?.entry === entry ? 'true' : nothing}
             >${t(`nav.${entry}`)}</a
           >`
-    const tools = html`${here?.isSimulated ? '' : this.#cluster()} ${docsLink()} ${this.#language()}`
+    const tools = html`${shownRoute?.isSimulated ? '' : this.#cluster()} ${docsLink()} ${this.#language()}`
     const isWide = this.#wide.matches
     return html`<header class="bar">
       <a class="brand" href=${home() === 'play' ? playAddress() : `#/${home()}`} aria-label="tabmq"
@@ -132,7 +132,7 @@ class Header extends View {
         ><b>tabmq</b></a
       >
       <nav class="entries" aria-label=${t('shell.views')}>${ENTRIES.map(link)}</nav>
-      ${this.#hasSwitch ? this.#switch() : ''} ${isWide ? html`<div class="tools">${tools}</div>` : ''}
+      ${this.#hasSwitch ? this.#brokerSwitch() : ''} ${isWide ? html`<div class="tools">${tools}</div>` : ''}
       <button
         type="button"
         class="icon more"
@@ -143,7 +143,7 @@ class Header extends View {
         ${icon('more')}
       </button>
       <div class="tools" id="tools" popover>
-        ${isWide ? '' : tools} ${here?.isSimulated ? '' : this.#pauseButton()}
+        ${isWide ? '' : tools} ${shownRoute?.isSimulated ? '' : this.#pauseButton()}
         <button type="button" data-theme=${theme()} title=${t(`shell.theme.${theme()}`)} @click=${this.#nextTheme}>
           ${icon(theme())}<span>${t(`shell.theme.${theme()}`)}</span>
         </button>
@@ -191,26 +191,27 @@ class Header extends View {
       aria-pressed=${store?.paused ? 'true' : 'false'}
       ?disabled=${!store}
       title=${t('shell.pauseTitle')}
-      @click=${this.#pause}
+      @click=${this.#togglePause}
     >
       ${icon(store?.paused ? 'resume' : 'pause')}<span>${t(store?.paused ? 'shell.goOn' : 'shell.pause')}</span>
     </button>`
   }
 
   /**
-   * The course is about all brokers at once. Until the source is open, the address tells whether it will have queues.
+   * True if the header has the broker switch. The course has none, as it is about all brokers at once. Until the source
+   * is open, the address tells whether it will have queues.
    */
   get #hasSwitch() {
     const hasQueues = app.source?.can('queues') ?? !(option('pipe') || option('source') === 'lab')
     return hasQueues && !ROUTES.get(this.shown)?.isSimulated
   }
 
-  #switch() {
+  #brokerSwitch() {
     const link = (/** @type {Broker} */ one) =>
       html`<a
         href=${this.#counterpart(one)}
         data-switch=${one}
-        @click=${(/** @type {MouseEvent} */ event) => !event.ctrlKey && !event.metaKey && !event.shiftKey && this.#takesAlong(one) && event.preventDefault()}
+        @click=${(/** @type {MouseEvent} */ event) => !event.ctrlKey && !event.metaKey && !event.shiftKey && this.#letViewMoveTo(one) && event.preventDefault()}
         aria-current=${one === this.broker ? 'true' : nothing}
         >${BROKER_NAMES[one]}</a
       >`
@@ -227,15 +228,15 @@ class Header extends View {
     const entry = ROUTES.get(this.shown)?.entry ?? 'play'
     if (entry !== 'inspect') return this.#address(entry, other)
     const [traffic, first] = TABS[other].map(({ views }) => views[0])
-    const last = this.#inspected[other] ?? traffic
+    const last = this.#lastInspectPath[other] ?? traffic
     return `#/${this.shown === 'traffic' ? traffic : last === traffic ? first : last}`
   }
 
   /**
-   * True if the shown view goes to that broker by itself, as the map does with its system.
+   * Asks the shown view to move to that broker by itself, as the map does with its system. Returns true if it does.
    * @param {Broker} other
    */
-  #takesAlong(other) {
+  #letViewMoveTo(other) {
     const view = /** @type {(Element & { takeTo?: (broker: Broker) => boolean }) | null} */ (
       document.querySelector('main > .view')
     )
@@ -244,16 +245,16 @@ class Header extends View {
 
   #nextBroker() {
     const next = BROKERS[(BROKERS.indexOf(this.broker) + 1) % BROKERS.length]
-    if (this.#hasSwitch && !this.#takesAlong(next)) navigate(this.#counterpart(next))
+    if (this.#hasSwitch && !this.#letViewMoveTo(next)) navigate(this.#counterpart(next))
   }
 
   /**
    * @param {string} entry
-   * @param {Broker} of
+   * @param {Broker} broker
    */
-  #address(entry, of = this.broker) {
-    if (entry === 'inspect') return `#/${this.#inspected[of] ?? TABS[of][0].views[0]}`
-    return `#/${entry === 'play' || entry === 'code' ? pathOf(entry, of) : entry}`
+  #address(entry, broker = this.broker) {
+    if (entry === 'inspect') return `#/${this.#lastInspectPath[broker] ?? TABS[broker][0].views[0]}`
+    return `#/${entry === 'play' || entry === 'code' ? pathOf(entry, broker) : entry}`
   }
 
   #share() {
@@ -271,7 +272,7 @@ class Header extends View {
     return t('shell.up', { up: brokers.filter(({ id }) => app.store.sources.isUp(id)).length, count: brokers.length })
   }
 
-  #pause() {
+  #togglePause() {
     if (!ROUTES.get(this.shown)?.isSimulated && !app.source?.can('rewind')) app.store?.pause(!app.store.paused)
   }
 

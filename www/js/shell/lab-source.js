@@ -12,7 +12,7 @@ import { Part } from '../views/lab/part.js'
 
 useStyles('./lab-source.css', import.meta.url)
 
-/** Shared by the entries of the history between two jumps. Among them, Back changes the view and leaves the clock. */
+/** An id that the history entries between two jumps share. Among them, Back changes the view but not the clock. */
 let leg = Math.random()
 /** True in the course, which has its own session and writes its own address. */
 const isLesson = () => ['learn', 'lessons'].includes(route().name)
@@ -30,7 +30,7 @@ export async function openLab() {
   session.focus.panel = 'ledger'
   session.remember = remember
   remember(false)
-  addEventListener('hashchange', moved)
+  addEventListener('hashchange', onHashChange)
   return new LabSource(session)
 }
 
@@ -51,7 +51,7 @@ function remember(isJump) {
 export const addressOfRun = () =>
   session.run ? labAddress(session.run.snapshot.script, session.now, session.isMap) : '#/lab'
 
-function moved() {
+function onHashChange() {
   if (isLesson()) return session.pause()
   const { query } = route()
   if (history.state?.leg === leg || !(query.has('t') || query.has('script'))) return remember(false)
@@ -66,12 +66,12 @@ class LabBar extends Part {
   connectedCallback() {
     super.connectedCallback()
     // Only the Lab and the view Network show the answer to "Why?".
-    let known = session.focus.selection
+    let lastSelection = session.focus.selection
     this.own(
       session.watch(() => {
         const { selection } = session.focus
-        if (selection && selection !== known && route().name !== 'network') navigate('#/lab')
-        known = selection
+        if (selection && selection !== lastSelection && route().name !== 'network') navigate('#/lab')
+        lastSelection = selection
       }),
     )
   }

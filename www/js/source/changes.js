@@ -5,7 +5,7 @@ import { ClusterModel } from '../../sdk/model.js'
 /** @typedef {import('./survey.js').ClusterSnapshot} ClusterSnapshot */
 
 /**
- * True if `known` lacks one of the facts.
+ * True if `known` differs from `facts` in one of their properties.
  * @param {any} known
  * @param {object} facts
  */
@@ -27,23 +27,25 @@ export class Changes {
     this.#listener = listener
   }
 
-  /** @param {ClusterSnapshot} survey */
-  take(survey) {
-    this.#brokers(survey)
-    const ids = new Map(survey.topics.map(({ name, topicId }) => [name, topicId]))
+  /** @param {ClusterSnapshot} snapshot */
+  take(snapshot) {
+    this.#diffBrokers(snapshot)
+
+    const ids = new Map(snapshot.topics.map(({ name, topicId }) => [name, topicId]))
     for (const [topic, id] of this.#topicIds) {
       if (ids.get(topic) === id) continue
       this.#configs.delete(topic)
       this.tell('topicDeleted', { topic })
     }
     this.#topicIds = ids
-    for (const topic of survey.topics) {
-      this.#partitions(topic, survey)
-      this.#progress(topic, survey)
+
+    for (const topic of snapshot.topics) {
+      this.#diffPartitions(topic, snapshot)
+      this.#diffProgress(topic, snapshot)
     }
-    if (survey.configs) this.#changedConfigs(survey.configs)
-    if (survey.groups) this.#groups(survey.groups)
-    if (survey.transactions) this.#transactions(survey.transactions)
+    if (snapshot.configs) this.#diffConfigs(snapshot.configs)
+    if (snapshot.groups) this.#diffGroups(snapshot.groups)
+    if (snapshot.transactions) this.#diffTransactions(snapshot.transactions)
   }
 
   /**
@@ -62,13 +64,13 @@ export class Changes {
   }
 
   /**
-   * Kafka lists only brokers that are not fenced. Replicas name the others.
-   * @param {ClusterSnapshot} survey
+   * Kafka lists only the brokers that are not fenced, so the others are found among the partitions' replicas.
+   * @param {ClusterSnapshot} snapshot
    */
-  #brokers({ brokers, topics }) {
+  #diffBrokers({ brokers, topics }) {
     const listed = brokers.map(({ nodeId }) => nodeId)
-    const named = topics.flatMap(({ partitions }) => partitions.flatMap(({ replicas }) => replicas))
-    for (const id of new Set([...this.model.brokers.keys(), ...listed, ...named])) {
+    const replicaIds = topics.flatMap(({ partitions }) => partitions.flatMap(({ replicas }) => replicas))
+    for (const id of new Set([...this.model.brokers.keys(), ...listed, ...replicaIds])) {
       const isListed = listed.includes(id)
       const facts = { id, state: isListed ? 'running' : 'stopped', roles: ['broker'] }
       if (differs(this.model.brokers.get(id), facts)) this.tell('workerState', { broker: id, facts, isListed })
@@ -77,14 +79,15 @@ export class Changes {
 
   /**
    * @param {ClusterSnapshot['topics'][0]} described
-   * @param {ClusterSnapshot} survey
+   * @param {ClusterSnapshot} snapshot
    */
-  #partitions({ name: topic, partitions }, { moves }) {
+  #diffPartitions({ name: topic, partitions }, { moves }) {
     const known = [...(this.model.topics.get(topic) ?? [])]
     if (partitions.length > known.length) {
       const facts = { topic, partitions: partitions.length, replicationFactor: partitions[0].replicas.length }
       this.tell(known.length === 0 ? 'topicCreated' : 'partitionsCreated', facts)
     }
+
     const moving = moves?.topics.find((one) => one.topic === topic)?.partitions
     for (const { partitionId: partition, leader, leaderEpoch, replicas, isr } of partitions) {
       const before = known[partition]
@@ -111,15 +114,15 @@ export class Changes {
    * Each replica gets its own size and the leader's offsets. Kafka tells clients no log end offset, and no offset of a
    * follower: the views leave those out.
    * @param {ClusterSnapshot['topics'][0]} described
-   * @param {ClusterSnapshot} survey
+   * @param {ClusterSnapshot} snapshot
    */
-  #progress({ name: topic, offsets }, { bytes }) {
+  #diffProgress({ name: topic, offsets }, { bytes }) {
     for (const [partition, { replicas, progress }] of (this.model.topics.get(topic) ?? []).entries()) {
-      const found = offsets?.get(partition)
-      if (!found) continue
+      const leaderOffsets = offsets?.get(partition)
+      if (!leaderOffsets) continue
       for (const broker of replicas) {
         const size = bytes.get(`${broker}/${topic}-${partition}`) ?? progress[broker]?.bytes ?? 0
-        const facts = { ...found, logEnd: found.highWatermark, bytes: size }
+        const facts = { ...leaderOffsets, logEnd: leaderOffsets.highWatermark, bytes: size }
         if (differs(progress[broker], facts))
           this.tell('partitionProgress', { broker, topic, partition, ...facts, frequent: true })
       }
@@ -127,7 +130,7 @@ export class Changes {
   }
 
   /** @param {NonNullable<ClusterSnapshot['configs']>} configs */
-  #changedConfigs(configs) {
+  #diffConfigs(configs) {
     for (const { topic, values } of configs) {
       const before = this.#configs.get(topic) ?? new Map()
       this.#configs.set(topic, values)
@@ -137,13 +140,14 @@ export class Changes {
   }
 
   /** @param {NonNullable<ClusterSnapshot['groups']>} groups */
-  #groups(groups) {
+  #diffGroups(groups) {
     const names = new Set(groups.map(({ groupId }) => groupId))
     for (const [group, { kind }] of this.model.groups)
       if (!names.has(group)) this.tell('groupState', { group, kind, state: 'Dead', generation: -1, members: [] })
-    for (const found of groups) {
-      const { groupId: group, groupType: kind, state, groupEpoch } = found
-      const members = found.members.map(({ memberId, clientId, clientHost, groupInstanceId }) => ({
+
+    for (const described of groups) {
+      const { groupId: group, groupType: kind, state, groupEpoch } = described
+      const members = described.members.map(({ memberId, clientId, clientHost, groupInstanceId }) => ({
         id: memberId,
         clientId,
         host: clientHost,
@@ -152,47 +156,48 @@ export class Changes {
       // Kafka tells the generation of a classic group to its members only.
       const facts = { kind, state, generation: groupEpoch ?? -1, members }
       if (differs(this.model.groups.get(group), facts)) this.tell('groupState', { group, ...facts })
-      this.#offsets(found)
+      this.#diffOffsets(described)
     }
   }
 
-  /** @param {NonNullable<ClusterSnapshot['groups']>[0]} found */
-  #offsets({ groupId: group, groupType, offsets }) {
+  /** @param {NonNullable<ClusterSnapshot['groups']>[0]} described */
+  #diffOffsets({ groupId: group, groupType, offsets }) {
     const known = this.model.groups.get(group)
     for (const { topic, partitions } of offsets) {
       for (const { partition, offset: text, lag } of partitions) {
         const offset = Number(text)
-        const place = `${topic}-${partition}`
+        const partitionKey = `${topic}-${partition}`
         const event = { group, topic, partition, frequent: true }
         if (offset < 0) continue
         if (groupType !== 'share') {
-          if (known?.committed[place] !== offset) this.tell('offsetsCommitted', { ...event, offset })
+          if (known?.committed[partitionKey] !== offset) this.tell('offsetsCommitted', { ...event, offset })
           continue
         }
+
         const [replica] = Object.values(this.model.topics.get(topic)?.[partition]?.progress ?? {})
         const end = replica?.highWatermark ?? offset
         const facts = { start: offset, end, finished: Number(lag) < 0 ? 0 : Math.max(0, end - offset - Number(lag)) }
-        if (differs(known?.shared[place], facts))
+        if (differs(known?.shared[partitionKey], facts))
           this.tell('sharedRecords', { ...event, ...facts, leaderEpoch: 0, acquired: 0, held: [], returned: [] })
       }
     }
   }
 
   /** @param {NonNullable<ClusterSnapshot['transactions']>} transactions */
-  #transactions(transactions) {
+  #diffTransactions(transactions) {
     const ids = new Set(transactions.map(({ transactionalId }) => transactionalId))
     for (const id of this.model.transactions.keys())
       if (!ids.has(id)) this.tell('transactionState', { id, state: 'Dead', frequent: true })
-    for (const { transactionalId: id, ...found } of transactions) {
+    for (const { transactionalId: id, ...described } of transactions) {
       const facts = {
-        state: found.state,
-        producerId: found.producerId,
-        epoch: found.producerEpoch,
-        partitions: found.topics.flatMap(({ topic, partitions }) =>
+        state: described.state,
+        producerId: described.producerId,
+        epoch: described.producerEpoch,
+        partitions: described.topics.flatMap(({ topic, partitions }) =>
           partitions.map((partition) => ({ topic, partition })),
         ),
-        startedAt: found.transactionStartTimeMs ?? undefined,
-        timeoutMs: found.transactionTimeoutMs,
+        startedAt: described.transactionStartTimeMs ?? undefined,
+        timeoutMs: described.transactionTimeoutMs,
       }
       if (differs(this.model.transactions.get(id), facts))
         this.tell('transactionState', { id, ...facts, frequent: true })

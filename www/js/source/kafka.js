@@ -46,7 +46,7 @@ export class KafkaSource {
    */
   role = 'joined'
 
-  /** Why it has failed. */
+  /** Why the last survey has failed, or ''. */
   trouble = ''
   /** @type {import('./survey.js').ClusterSnapshot | null} */
   latest = null
@@ -72,7 +72,7 @@ export class KafkaSource {
       await new Promise((resolve) => setTimeout(resolve, Math.max(EVERY_MS - took, took)))
       if (this.role === 'closed') return
       const begun = performance.now()
-      await this.#survey().catch((error) => this.#ended(error))
+      await this.#survey().catch((error) => this.#onSurveyEnded(error))
       took = this.trouble ? 0 : performance.now() - begun
     }
   }
@@ -80,11 +80,11 @@ export class KafkaSource {
   async #survey() {
     this.latest = await survey(this.#admin, this.#surveys++ % CONFIGS_EVERY === 0)
     this.#changes.take(this.latest)
-    this.#ended(this.latest.failures[0])
+    this.#onSurveyEnded(this.latest.failures[0])
   }
 
   /** @param {Error | undefined} failure */
-  #ended(failure) {
+  #onSurveyEnded(failure) {
     if (this.role === 'closed') return
     const before = this.role
     this.role = failure ? 'waiting' : 'joined'
@@ -109,15 +109,15 @@ export class KafkaSource {
     const producer = kafka.producer.bind(kafka)
     const admin = kafka.admin.bind(kafka)
     kafka.producer = (given) => timed(producer(given), this.latency)
-    kafka.admin = (given) => this.#noticing(admin(given))
+    kafka.admin = (given) => this.#withConfigRefresh(admin(given))
     return kafka
   }
 
   /**
-   * After the admin has changed configs, the next survey reads them.
+   * Wraps an admin so that the next survey reads the configs after it has changed some.
    * @param {import('../../sdk/index.js').Admin} admin
    */
-  #noticing(admin) {
+  #withConfigRefresh(admin) {
     const alter = admin.alterConfigs.bind(admin)
     admin.alterConfigs = (given) => alter(given).finally(() => (this.#surveys = 0))
     return admin
@@ -127,9 +127,11 @@ export class KafkaSource {
   fetchBatches(options) {
     return this.#remote.fetchBatches(options)
   }
+
   lend() {
     return this.#remote.lend()
   }
+
   close() {
     this.role = 'closed'
     return this.#remote.close()
@@ -138,6 +140,7 @@ export class KafkaSource {
   get whyNoQueues() {
     return t('source.kafka.noQueues')
   }
+
   get whereStored() {
     return t('kafka.storage')
   }

@@ -13,7 +13,7 @@ import { partitionOfKey } from '../../sdk/index.js'
  * @typedef {import('../../sdk/index.js').Producer} Producer
  */
 
-/** How much of a key and of a value goes into a fingerprint. */
+/** How many bytes of a key and of a value go into a fingerprint. */
 const PRINT_BYTES = 256
 const utf8 = new TextEncoder()
 const text = new TextDecoder()
@@ -39,7 +39,7 @@ export function labelOf(value, bytesMax = LABEL_BYTES) {
 export const keyLabelOf = (key) => labelOf(key, KEY_LABEL_BYTES)
 
 /**
- * Tells a record from another one that got the same offset (FNV-1a).
+ * A hash (FNV-1a) that tells a record from another one with the same offset.
  * @param {{ key?: any, value: any }} record
  */
 export function fingerprint({ key, value }) {
@@ -54,40 +54,43 @@ export function fingerprint({ key, value }) {
 /**
  * A producer that gives receipts for its sends, except for those in transactions.
  * @param {Producer} producer
- * @param {(receipt: Receipt) => void} note
+ * @param {(receipt: Receipt) => void} onReceipt
  * @param {(topic: string) => number[]} sizesOf the numbers of partitions by which the producer may divide keys
  */
-export function withReceipts(producer, note, sizesOf) {
+export function withReceipts(producer, onReceipt, sizesOf) {
   /** @type {(send: (given: any) => ReturnType<Producer['send']>) => typeof send} */
-  const noting = (send) => async (given) => {
+  const wrapSend = (send) => async (given) => {
     const sentAt = Date.now()
     const acks = given?.acks ?? -1
     const parts = [given?.topicMessages ?? given].flat().filter((part) => Array.isArray(part?.messages))
     const facts = (/** @type {any} */ { topic, messages }) => ({ topic, count: messages.length, acks, at: Date.now() })
-    for (const part of parts) note({ kind: 'sent', ...facts(part) })
+
+    for (const part of parts) onReceipt({ kind: 'sent', ...facts(part) })
     const results = await send.call(producer, given).catch((error) => {
-      for (const part of parts) note({ kind: 'failed', ...facts(part) })
+      for (const part of parts) onReceipt({ kind: 'failed', ...facts(part) })
       throw error
     })
+
     for (const part of acks === 0 ? [] : parts) {
-      const own = results.filter(({ topicName }) => topicName === part.topic)
+      const topicResults = results.filter(({ topicName }) => topicName === part.topic)
       const isAlone = parts.every((other) => other === part || other.topic !== part.topic)
-      note({
+      onReceipt({
         kind: 'acked',
         ...facts(part),
         sentAt,
-        runs: isAlone ? runsOf(part.messages, own, sizesOf(part.topic)) : [],
+        runs: isAlone ? runsOf(part.messages, topicResults, sizesOf(part.topic)) : [],
       })
     }
     return results
   }
-  producer.send = noting(producer.send)
-  producer.sendBatch = noting(producer.sendBatch)
+  producer.send = wrapSend(producer.send)
+  producer.sendBatch = wrapSend(producer.sendBatch)
   return producer
 }
 
 /**
- * An ack names only the first offset in each partition. The keys tell which records went there. Empty if they don't.
+ * Works out which records went to which offsets. An ack names only the first offset in each partition, so this
+ * partitions the keys again. Returns an empty list if they don't tell.
  * @param {any[]} messages
  * @param {Awaited<ReturnType<Producer['send']>>} results
  * @param {number[]} sizes
@@ -96,11 +99,11 @@ export function withReceipts(producer, note, sizesOf) {
 function runsOf(messages, results, sizes) {
   for (const size of [...sizes, 0]) {
     const lists = new Map(results.map(({ partition }) => [partition, /** @type {any[]} */ ([])]))
-    const placeOf = (/** @type {any} */ { key, partition }) =>
+    const partitionOf = (/** @type {any} */ { key, partition }) =>
       results.length === 1
         ? results[0].partition
         : (partition ?? (size && key != null ? partitionOfKey(key, size) : -1))
-    if (!messages.every((message) => lists.get(placeOf(message))?.push(message))) continue
+    if (!messages.every((message) => lists.get(partitionOf(message))?.push(message))) continue
     if ([...lists.values()].some((list) => !list.length)) continue
     return [...lists].flatMap(([partition, list], index) => {
       const from = Number(results[index].baseOffset)

@@ -5,12 +5,12 @@ import { ConfigResourceTypes, ConfigSource } from '../../sdk/index.js'
 /** @typedef {Awaited<ReturnType<typeof survey>>} ClusterSnapshot */
 
 /** The errors for something that was deleted between two requests. */
-const GONE = ['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'TRANSACTIONAL_ID_NOT_FOUND']
+const DELETED = ['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'TRANSACTIONAL_ID_NOT_FOUND']
 /**
  * The errors for details that the page does without: sizes, reassignments and the quorum need a permission on the
  * cluster.
  */
-const WITHHELD = ['CLUSTER_AUTHORIZATION_FAILED', 'UNSUPPORTED_VERSION']
+const UNAVAILABLE = ['CLUSTER_AUTHORIZATION_FAILED', 'UNSUPPORTED_VERSION']
 
 /**
  * Rejects if the cluster does not name its brokers and topics. Any other part is null if its request has failed;
@@ -28,10 +28,11 @@ export async function survey(admin, withConfigs) {
   const orNull = (answer) =>
     answer.catch((error) => {
       // An older Kafka lacks some APIs. The admin then rejects with this class.
-      if (![...GONE, ...WITHHELD].includes(error.type) && error.name !== 'KafkaJSNonRetriableError')
+      if (![...DELETED, ...UNAVAILABLE].includes(error.type) && error.name !== 'KafkaJSNonRetriableError')
         failures.push(error)
       return null
     })
+
   const [cluster, described] = await Promise.all([admin.describeCluster(), admin.describeTopics()])
   const [topics, sizes, groups, transactions, moves, quorum, configs] = await Promise.all([
     Promise.all(described.topics.map(async (topic) => ({ ...topic, offsets: await orNull(offsetsOf(admin, topic)) }))),
@@ -107,10 +108,13 @@ async function transactionsOf(admin) {
  * @param {{ name: string }[]} topics
  */
 async function configsOf(admin, topics) {
-  const asked = topics.map(({ name }) => ({ type: ConfigResourceTypes.TOPIC, name }))
-  const { resources } = await admin.describeConfigs({ resources: asked })
+  const requested = topics.map(({ name }) => ({ type: ConfigResourceTypes.TOPIC, name }))
+  const { resources } = await admin.describeConfigs({ resources: requested })
   return resources.map(({ resourceName, configEntries }) => {
-    const own = configEntries.filter(({ configSource }) => configSource === ConfigSource.TOPIC_CONFIG)
-    return { topic: resourceName, values: new Map(own.map(({ configName, configValue }) => [configName, configValue])) }
+    const topicConfigs = configEntries.filter(({ configSource }) => configSource === ConfigSource.TOPIC_CONFIG)
+    return {
+      topic: resourceName,
+      values: new Map(topicConfigs.map(({ configName, configValue }) => [configName, configValue])),
+    }
   })
 }

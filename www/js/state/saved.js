@@ -12,7 +12,7 @@ export class Saved {
 
   /**
    * @param {string} name
-   * @param {number} [version] it reads the earlier ones too
+   * @param {number} [version] the version that it writes; it also reads earlier ones
    */
   constructor(name, version = 1) {
     this.#version = version
@@ -35,7 +35,7 @@ export class Saved {
   }
 
   /**
-   * Null if there is nothing that can be used.
+   * Reads the value. Returns null if it is missing, damaged or of a later version.
    * @returns {Record<string, unknown> | null}
    */
   read() {
@@ -59,7 +59,7 @@ export class Saved {
   }
 
   /**
-   * False if the browser refuses it.
+   * Writes the value. Returns false if the browser refuses.
    * @param {object} value
    */
   write(value) {

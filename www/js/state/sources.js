@@ -13,7 +13,7 @@ import { isDown } from './brokers.js'
 import { linkWorks, tolerance } from './quorum.js'
 
 /**
- * The reason why a source can't report, and the time since when (ms since the epoch). Its text is `silent.<why>`.
+ * Why a source can't report, and since when (ms since the epoch). Its text is `silent.<why>`.
  * @typedef {object} Silence
  * @property {number} since
  * @property {'owner' | 'kafka' | 'queues' | 'majority' | 'electing' | 'leader' | 'noLeader' | 'coordinator'} why
@@ -35,8 +35,8 @@ const TRANSACTIONS_TOPIC = '__transaction_state'
 /** The defaults of `controller.quorum.fetch.timeout.ms`, by profile. */
 const FETCH_TIMEOUT_MS = { lab: 600, kafka: 2000 }
 const UP = new Set(['running', 'stopping'])
-/** A partition of which only the number is known. */
-const UNHEARD = Object.freeze({
+/** Stands for a partition that no broker has reported yet. */
+const UNREPORTED = Object.freeze({
   leader: null,
   leaderEpoch: -1,
   partitionEpoch: -1,
@@ -57,7 +57,7 @@ export class Sources {
    * The times since when there has been no owner, no majority or no controller.
    * @type {Map<'owner' | 'majority' | 'electing', number>}
    */
-  #since = new Map()
+  #silentSince = new Map()
 
   /** @param {import('./store.js').Store} store */
   constructor(store) {
@@ -70,25 +70,28 @@ export class Sources {
    */
   settle(at) {
     // Kafka's controllers need not be brokers, so the page can't count its voters.
-    if (!this.#store.source.can('watchBrokers')) return this.#is('owner', this.#store.source.role !== 'joined', at)
+    if (!this.#store.source.can('watchBrokers'))
+      return this.#setSilent('owner', this.#store.source.role !== 'joined', at)
+
     const { controller, spare } = this.quorum()
     const changes = [
-      this.#is('owner', this.#store.restarting || ['waiting', 'closed'].includes(this.#store.source.role), at),
-      this.#is('majority', spare < 0, at),
-      this.#is('electing', controller === null, at),
+      this.#setSilent('owner', this.#store.restarting || ['waiting', 'closed'].includes(this.#store.source.role), at),
+      this.#setSilent('majority', spare < 0, at),
+      this.#setSilent('electing', controller === null, at),
     ]
     return changes.includes(true)
   }
 
   /**
-   * @param {'owner' | 'majority' | 'electing'} what
-   * @param {boolean} gone
+   * Records whether a source is silent. Returns true if that has changed.
+   * @param {'owner' | 'majority' | 'electing'} source
+   * @param {boolean} isSilent
    * @param {number} at
    */
-  #is(what, gone, at) {
-    if (gone === this.#since.has(what)) return false
-    if (gone) this.#since.set(what, at)
-    else this.#since.delete(what)
+  #setSilent(source, isSilent, at) {
+    if (isSilent === this.#silentSince.has(source)) return false
+    if (isSilent) this.#silentSince.set(source, at)
+    else this.#silentSince.delete(source)
     return true
   }
 
@@ -104,15 +107,17 @@ export class Sources {
     // A starting broker votes before it serves clients, so it counts.
     const up = voting.filter((broker) => !isDown(broker)).map(({ id }) => id)
     const majority = Math.floor(voters.length / 2) + 1
+
     const timeoutMs = this.#timeoutMs()
     const works = (/** @type {number} */ a, /** @type {number} */ b) => this.reaches(a, b, timeoutMs)
-    const leads = active !== null && up.includes(active) && up.filter((id) => works(active, id)).length >= majority
-    const epoch = leads ? (brokers.get(active)?.quorumEpoch ?? 0) : 0
-    return { voters, up, majority, ...tolerance(up, majority, works), controller: leads ? active : null, epoch }
+    const hasController =
+      active !== null && up.includes(active) && up.filter((id) => works(active, id)).length >= majority
+    const epoch = hasController ? (brokers.get(active)?.quorumEpoch ?? 0) : 0
+    return { voters, up, majority, ...tolerance(up, majority, works), controller: hasController ? active : null, epoch }
   }
 
   /**
-   * Whether two brokers answer each other in time: by default in the quorum's.
+   * True if two brokers answer each other within a timeout, which by default is the quorum's fetch timeout.
    * @param {number} a
    * @param {number} b
    */
@@ -120,7 +125,7 @@ export class Sources {
     return a === b || linkWorks([this.#store.link(a, b), this.#store.link(b, a)], timeoutMs)
   }
 
-  /** The time after which a voter gives up a leader that does not answer. */
+  /** The time after which a voter gives up on a leader that does not answer. */
   #timeoutMs() {
     const { source } = this.#store
     const { profile = 'lab', config = {} } = source.cluster?.settings ?? {}
@@ -137,7 +142,7 @@ export class Sources {
    * @returns {Silence | null}
    */
   owner() {
-    const since = this.#since.get('owner')
+    const since = this.#silentSince.get('owner')
     return since === undefined
       ? null
       : { since, why: this.#store.source.can('watchBrokers') ? 'owner' : 'kafka', params: {} }
@@ -150,11 +155,12 @@ export class Sources {
   controller() {
     const owner = this.owner()
     if (owner) return owner
+
     const { voters, together, majority } = this.quorum()
-    const lost = this.#since.get('majority')
-    if (lost !== undefined)
-      return { since: lost, why: 'majority', params: { up: together, count: voters.length, majority } }
-    const since = this.#since.get('electing')
+    const majorityLostAt = this.#silentSince.get('majority')
+    if (majorityLostAt !== undefined)
+      return { since: majorityLostAt, why: 'majority', params: { up: together, count: voters.length, majority } }
+    const since = this.#silentSince.get('electing')
     return since === undefined ? null : { since, why: 'electing', params: {} }
   }
 
@@ -167,6 +173,7 @@ export class Sources {
     const owner = this.owner()
     if (owner) return owner
     if (this.isUp(leader)) return null
+
     const { brokers } = this.#store.model
     if (leader !== null)
       return { since: brokers.get(leader)?.since ?? this.#now(), why: 'leader', params: { id: leader } }
@@ -181,7 +188,7 @@ export class Sources {
    * @returns {Silence | null}
    */
   coordinator(group) {
-    return this.#coordinating(OFFSETS_TOPIC, group).silence
+    return this.#coordinatorOf(OFFSETS_TOPIC, group).silence
   }
 
   /**
@@ -190,7 +197,7 @@ export class Sources {
    * @returns {{ broker: number | null, silence: Silence | null }}
    */
   transactionCoordinator(id) {
-    return this.#coordinating(TRANSACTIONS_TOPIC, id)
+    return this.#coordinatorOf(TRANSACTIONS_TOPIC, id)
   }
 
   /**
@@ -198,7 +205,7 @@ export class Sources {
    * @param {string} key
    * @returns {{ broker: number | null, silence: Silence | null }}
    */
-  #coordinating(topic, key) {
+  #coordinatorOf(topic, key) {
     const partitions = this.#store.model.topics.get(topic) ?? []
     const partition = partitions[coordinatorPartition(key, partitions.length)]
     const broker = partition?.leader ?? null
@@ -209,7 +216,7 @@ export class Sources {
   }
 
   /**
-   * Compare it by identity: it is another one after the topic was created again.
+   * An object that stands for this incarnation of a topic. Compare it by identity: a recreated topic has a new one.
    * @param {string} topic
    * @returns {unknown}
    */
@@ -224,13 +231,13 @@ export class Sources {
    */
   partitions(topic) {
     // A partition may be reported before those with lower numbers.
-    return [...(this.#store.model.topics.get(topic) ?? [])].map((partition = /** @type {any} */ (UNHEARD)) => ({
+    return [...(this.#store.model.topics.get(topic) ?? [])].map((partition = /** @type {any} */ (UNREPORTED)) => ({
       ...partition,
       leader: this.isUp(partition.leader) ? partition.leader : null,
       isr: partition.isr.filter((id) => this.isUp(id)),
       ledBy: partition.leader,
       told: partition.isr,
-      silence: partition === UNHEARD ? null : this.leader(partition),
+      silence: partition === UNREPORTED ? null : this.leader(partition),
     }))
   }
 }

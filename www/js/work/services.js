@@ -13,7 +13,7 @@ import { topologyOf } from './topology.js'
 const RESUME_EVERY_MS = 200
 
 /**
- * Creates a topic with up to three replicas. False if it exists.
+ * Creates a topic with up to three replicas. Resolves with false if it exists.
  * @param {string} topic
  * @param {{ partitions?: number, config?: Record<string, string>, signal?: AbortSignal }} [options]
  */
@@ -82,7 +82,7 @@ class KafkaRegistry extends Registry {
     return isSource(service) ? [] : [{ name, mayBeInUse: app.store.model.groups.has(name) }]
   }
 
-  /** Brokers that have just started report their topics a moment later. An instance would create a missing one. */
+  /** Starts each waiting instance once its topics are reported. Before that, it would try to create them. */
   resume() {
     if (this.#oldKeys.length) this.save()
     const waiting = this.all.filter(({ isWanted, state }) => isWanted && state === 'stopped' && this.isHere)
@@ -101,6 +101,7 @@ class KafkaRegistry extends Registry {
   restore(saved) {
     this.shown = typeof saved?.shown === 'string' ? saved.shown : ''
     if (saved || !this.saved.isShared) return saved?.services
+
     this.#oldKeys = keysWith(`${this.saved.key}/`)
     /** @type {string[]} */
     const names = []

@@ -13,7 +13,7 @@ import { stompName } from './destination.js'
  *   and rejects with its ERROR
  */
 
-/** Stands for CONNECT, which has no receipt. */
+/** The key under which CONNECT waits for its answer, since it has no receipt. */
 const CONNECT = ''
 const REPLIES = '/temp-queue/replies'
 
@@ -28,42 +28,46 @@ export async function connect({ name, closed, ...options }) {
   const clientId = options.clientId ?? `${name.endsWith(`-${TAB}`) ? name : `${name}-${TAB}`}.${++connections}`
   const queues = await server.open()
   if (!server.isUp) throw new Error(t('queues.isDown'))
+
   /** @type {Map<string, { resolve: () => void, reject: (error: Error) => void }>} */
-  const waiting = new Map()
+  const pendingReceipts = new Map()
   /** @type {(receipt: string) => Promise<void>} */
-  const answer = (receipt) =>
-    new Promise((resolve, reject) => waiting.set(receipt, { resolve: () => resolve(undefined), reject })).finally(() =>
-      waiting.delete(receipt),
-    )
+  const waitForReceipt = (receipt) =>
+    new Promise((resolve, reject) =>
+      pendingReceipts.set(receipt, { resolve: () => resolve(undefined), reject }),
+    ).finally(() => pendingReceipts.delete(receipt))
+
   const client = new Client({
     webSocketFactory: webSocketFactory(queues),
     connectHeaders: { 'client-id': clientId },
     // A hidden tab's timers are too slow for heartbeats, and the server's state tells when to connect again.
     ...{ heartbeatIncoming: 0, heartbeatOutgoing: 0, reconnectDelay: 0 },
-    onConnect: () => waiting.get(CONNECT)?.resolve(),
-    onUnhandledReceipt: ({ headers }) => waiting.get(headers['receipt-id'])?.resolve(),
+    onConnect: () => pendingReceipts.get(CONNECT)?.resolve(),
+    onUnhandledReceipt: ({ headers }) => pendingReceipts.get(headers['receipt-id'])?.resolve(),
     onStompError: ({ headers }) =>
-      waiting
+      pendingReceipts
         .get(headers['receipt-id'] ?? CONNECT)
         ?.reject(new Error(t('queues.refused', { reason: headers.message }))),
     onWebSocketClose: () => {
-      if (!waiting.has(CONNECT)) closed()
-      for (const { reject } of waiting.values()) reject(new Error(t('activemq.closed')))
+      if (!pendingReceipts.has(CONNECT)) closed()
+      for (const { reject } of pendingReceipts.values()) reject(new Error(t('activemq.closed')))
     },
   })
+
   client.activate()
-  await answer(CONNECT).catch((error) => {
+  await waitForReceipt(CONNECT).catch((error) => {
     client.deactivate({ force: true })
     throw error
   })
+
   let receipts = 0
   /** @type {RequestWithReceipt} */
-  const ask = async (write) => {
+  const request = async (write) => {
     if (!client.connected) throw new Error(t('activemq.closed'))
     write(client, String(++receipts))
-    await answer(String(receipts))
+    await waitForReceipt(String(receipts))
   }
-  return { label: clientId, cut: () => client.forceDisconnect(), ...callsOf(ask) }
+  return { label: clientId, cut: () => client.forceDisconnect(), ...callsOf(request) }
 }
 
 /**
@@ -108,16 +112,16 @@ function receivedOf(client, message) {
 }
 
 /**
- * @param {RequestWithReceipt} ask
+ * @param {RequestWithReceipt} request
  * @returns {Omit<Connection, 'label' | 'cut'>}
  */
-function callsOf(ask) {
+function callsOf(request) {
   /**
    * @type {(from: string, headers: Record<string, string>, received: (message: import('../types.js').Received) =>
    *   void) => Promise<void>}
    */
   const subscribe = (from, headers, received) =>
-    ask((client, receipt) =>
+    request((client, receipt) =>
       client.subscribe(from, (message) => received(receivedOf(client, message)), { ...headers, receipt }),
     )
   return {
@@ -146,7 +150,7 @@ function callsOf(ask) {
         ...(replyTo && { 'reply-to': replyTo }),
         ...(correlationId && { 'correlation-id': correlationId }),
       }
-      return ask((client, receipt) => publish(client, stompName(to), bytes ?? text, { ...headers, receipt }))
+      return request((client, receipt) => publish(client, stompName(to), bytes ?? text, { ...headers, receipt }))
     },
   }
 }

@@ -1,12 +1,12 @@
 // The connections of the page's clients to the Lab's brokers (lab/src/guests.rs). A request that only reads is answered
-// by a copy of the world. Any other request becomes a command of the script.
+// by a copy of the simulation. Any other request becomes a command of the script.
 import { t } from '../../i18n/index.js'
 import { ScriptError } from '../../lab/engine.js'
 import { pushClock, waitFor } from './waits.js'
 
 /** The copy answers a Fetch at once. A response with nothing new is held back for this long, in ms. */
 const FETCH_PAUSE_MS = 150
-/** After a response a paused clock runs on for this long, so that all brokers know of the change, in ms. */
+/** After a response, a paused clock runs for this long, in ms, so that all brokers learn of the change. */
 const SPREAD_MS = 60
 /** The most bytes of all requests in a script. It must fit into the address. */
 const REQUEST_BYTES_MAX = 1 << 20
@@ -36,21 +36,21 @@ const fromHex = (/** @type {string} */ hex) => Uint8Array.from(hex.match(/../g) 
  * @property {boolean} hasResponse
  */
 
-/** Lasts until the clock goes back. */
+/** Connects the page's clients to the Lab's brokers. It is replaced when the clock goes back. */
 export class Guests {
   #session
   #replay
   /** @type {Set<Connection>} */
-  #open = new Set()
+  #connections = new Set()
 
   /**
    * Closed connections. The script gets them with the next request, so that an idle page adds nothing.
    * @type {number[]}
    */
-  #closed = []
+  #pendingHangUps = []
 
   #lastConn = 0
-  #bytes = 0
+  #requestBytes = 0
 
   /**
    * @param {import('../../lab/session.js').Session} session
@@ -61,7 +61,7 @@ export class Guests {
     this.#replay = replay
     for (const { conn = 0, frame = '' } of session.run?.snapshot.script.commands ?? []) {
       this.#lastConn = Math.max(this.#lastConn, conn)
-      this.#bytes += frame.length / 2
+      this.#requestBytes += frame.length / 2
     }
   }
 
@@ -72,14 +72,14 @@ export class Guests {
   route(mayPush) {
     return {
       connect: (/** @type {string} */ host) => this.#connect(Number(host.replace('broker-', '')), mayPush),
-      close: () => this.#open.forEach((connection) => this.#close(connection)),
+      close: () => this.#connections.forEach((connection) => this.#close(connection)),
     }
   }
 
   /** @param {{ conn: number, frame: string | null }[]} responses the answer of the call `responses` */
   take(responses) {
     for (const { conn, frame } of responses) {
-      const connection = [...this.#open].find((one) => one.conn === conn)
+      const connection = [...this.#connections].find((one) => one.conn === conn)
       if (connection && frame) connection.response = frame
       else if (connection) this.#close(connection)
     }
@@ -92,30 +92,34 @@ export class Guests {
   #connect(broker, mayPush) {
     const { port1, port2: port } = new MessageChannel()
     const connection = { broker, port, mayPush }
-    this.#open.add(connection)
+    this.#connections.add(connection)
+
     let unread = new Uint8Array()
     let served = Promise.resolve()
     /**
      * As in Kafka, a connection's requests are served one after the other.
      * @param {() => void | Promise<void>} work
      */
-    const inTurn = (work) => (served = served.then(work).catch(() => this.#close(connection)))
+    const enqueue = (work) => (served = served.then(work).catch(() => this.#close(connection)))
     port.onmessage = ({ data }) => {
-      // Records with acks=0 may still be on their way. But what waits for Play was given up.
+      // Close after the earlier requests, since records with acks=0 may be among them. But if those are waiting for
+      // Play, the client has given them up.
       if (data === null)
-        return mayPush || this.#session.isPlaying ? inTurn(() => this.#close(connection)) : this.#close(connection)
-      // The client tells how much it has read.
+        return mayPush || this.#session.isPlaying ? enqueue(() => this.#close(connection)) : this.#close(connection)
+      // A number tells how much the client has read, which needs no answer.
       if (typeof data === 'number') return
+
       const before = unread
       unread = new Uint8Array(before.length + data.byteLength)
       unread.set(before)
       unread.set(new Uint8Array(data), before.length)
+
       while (unread.length >= 4) {
         const size = 4 + new DataView(unread.buffer, unread.byteOffset).getUint32(0)
         if (unread.length < size) return
         const frame = unread.subarray(0, size)
         unread = unread.subarray(size)
-        inTurn(() => this.#serve(connection, toHex(frame)))
+        enqueue(() => this.#serve(connection, toHex(frame)))
       }
     }
     return port1
@@ -123,8 +127,8 @@ export class Guests {
 
   /** @param {Connection} connection */
   #close(connection) {
-    if (!this.#open.delete(connection)) return
-    if (connection.conn) this.#closed.push(connection.conn)
+    if (!this.#connections.delete(connection)) return
+    if (connection.conn) this.#pendingHangUps.push(connection.conn)
     connection.port.postMessage(null)
     connection.port.close()
   }
@@ -134,11 +138,11 @@ export class Guests {
    * @param {string} frame
    */
   async #serve(connection, frame) {
-    if (!this.#open.has(connection)) return
+    if (!this.#connections.has(connection)) return
     /** @type {Request} */
     const request = { frame, ...(await this.#session.ask({ classify: { frame } })) }
-    const reads = request.readsIfExist?.every((topic) => this.#replay.model.topics.has(topic))
-    const response = await (reads ? this.#peek(connection, request) : this.#command(connection, request))
+    const isReadOnly = request.readsIfExist?.every((topic) => this.#replay.model.topics.has(topic))
+    const response = await (isReadOnly ? this.#peek(connection, request) : this.#sendAsCommand(connection, request))
     if (response) connection.port.postMessage(fromHex(response).buffer)
     else if (request.hasResponse) this.#close(connection)
   }
@@ -162,14 +166,15 @@ export class Guests {
    * @param {Connection} connection
    * @param {Request} request
    */
-  async #command(connection, request) {
+  async #sendAsCommand(connection, request) {
     const session = this.#session
-    const isClosed = () => !this.#open.has(connection) || session.engine.failure !== null
+    const isClosed = () => !this.#connections.has(connection) || session.engine.failure !== null
     const isDone = () => isClosed() || !request.hasResponse || connection.response !== undefined
     const mayPush = () => connection.mayPush && !session.isPlaying
+
     delete connection.response
     await waitFor(session, () => connection.mayPush || session.isPlaying || isClosed())
-    if (!(await session.quietly(async () => isClosed() || this.#add(connection, request)))) return null
+    if (!(await session.quietly(async () => isClosed() || this.#addToScript(connection, request)))) return null
     if (connection.mayPush) await pushClock(session, isDone)
     if (mayPush() && isDone()) await pushClock(session, isClosed, SPREAD_MS)
     if (mayPush() && !isClosed()) session.remember(false)
@@ -181,14 +186,17 @@ export class Guests {
    * @param {Connection} connection
    * @param {Request} request
    */
-  async #add(connection, request) {
-    if (this.#bytes + request.frame.length / 2 > REQUEST_BYTES_MAX)
+  async #addToScript(connection, request) {
+    if (this.#requestBytes + request.frame.length / 2 > REQUEST_BYTES_MAX)
       throw new ScriptError({ place: '', what: t('lab.source.full', { size: { bytes: REQUEST_BYTES_MAX } }) })
+
     const add = (/** @type {object} */ command) => this.#session.ask({ add: { command } })
-    for (const conn of this.#closed.splice(0)) await add({ do: 'hangUp', conn })
+    for (const conn of this.#pendingHangUps.splice(0)) await add({ do: 'hangUp', conn })
     connection.conn ??= ++this.#lastConn
-    const moved = await this.#session.ask({ restamp: { frame: request.frame, from: Date.now(), to: this.#replay.now } })
-    await add({ do: 'request', conn: connection.conn, broker: connection.broker, frame: moved ?? request.frame })
-    this.#bytes += request.frame.length / 2
+    const restamped = await this.#session.ask({
+      restamp: { frame: request.frame, from: Date.now(), to: this.#replay.now },
+    })
+    await add({ do: 'request', conn: connection.conn, broker: connection.broker, frame: restamped ?? request.frame })
+    this.#requestBytes += request.frame.length / 2
   }
 }

@@ -1,5 +1,5 @@
 // A run of the Lab as the source of all views (`?source=lab`). It follows the session's clock. When the clock goes
-// back, or the past changes, it closes all its clients, sends `rewound`, and tells the run again from its start.
+// back, or the past changes, it closes all its clients, sends `rewound`, and replays the run from its start.
 import { connectKafka } from '../../../sdk/index.js'
 import { t } from '../../i18n/index.js'
 import { CAPABILITIES } from '../capabilities.js'
@@ -32,18 +32,18 @@ export class LabSource {
    * The clients of the page's thread.
    * @type {RemoteKafka}
    */
-  #own
+  #pageClients
 
   /**
    * The clients of workers. They send all the time, so they must not move a paused clock.
    * @type {RemoteKafka}
    */
-  #lent
+  #workerClients
 
   /** @type {Run | null} */
   #run = null
-  /** The length of the run's script. Only taking a command out changes the past. */
-  #commands = 0
+  /** The length of the run's script. A shorter script means that a command was removed, which changes the past. */
+  #commandCount = 0
 
   /**
    * The run's events and processes up to now.
@@ -60,7 +60,7 @@ export class LabSource {
     this.#session = session
   }
 
-  /** Tells the run up to now, and follows it from then on. There are no clients before. */
+  /** Replays the run up to now, and follows it from then on. The clients exist only after this. */
   async begin() {
     this.#session.follow = (run) => this.#follow(run)
     if (!(await this.#session.lookAt({}))) throw this.#session.error
@@ -69,16 +69,19 @@ export class LabSource {
   /** @param {Run} run */
   async #follow(run) {
     const { clock, script } = run.snapshot
-    const hasOtherPast = run !== this.#run || script.commands.length < this.#commands
+    const hasOtherPast = run !== this.#run || script.commands.length < this.#commandCount
     const isRewound = hasOtherPast || clock.now < this.#replay.told
     if (isRewound) this.#facts = hasOtherPast ? [] : this.#facts.filter(({ at }) => at <= clock.now)
+
     const { events, responses } = await this.#session.engine.call(run.id, {
       events: { events: { from: (this.#facts.at(-1)?.id ?? -1) + 1 } },
       responses: { responses: {} },
     })
+
     for (const fact of events) this.#facts.push(fact)
     this.#run = run
-    this.#commands = script.commands.length
+    this.#commandCount = script.commands.length
+
     if (isRewound) return this.#rewind(run)
     this.#replay.advance(events, run.snapshot, this.#session.isPlaying)
     this.#guests.take(responses)
@@ -87,18 +90,19 @@ export class LabSource {
   /** @param {Run} run */
   async #rewind({ snapshot }) {
     /** @type {Parameters<ClusterSource['subscribe']>[0]} */
-    const tell = (event) => [...this.#listeners].forEach((listener) => listener(event))
-    const replay = new Replay(tell)
+    const emit = (event) => [...this.#listeners].forEach((listener) => listener(event))
+    const replay = new Replay(emit)
     const guests = new Guests(this.#session, replay)
     const brokers = snapshot.scene.brokers.map(({ id }) => `broker-${id}:9092`)
     const connect = (/** @type {boolean} */ mayPush) =>
       connectKafka(/** @type {any} */ ({ brokers, route: guests.route(mayPush) }))
     const clients = await Promise.all([connect(true), connect(false)])
+
     this.close()
-    ;[this.#own, this.#lent] = clients
+    ;[this.#pageClients, this.#workerClients] = clients
     this.#replay = replay
     this.#guests = guests
-    tell({ type: 'rewound', broker: null, at: replay.now, frequent: true })
+    emit({ type: 'rewound', broker: null, at: replay.now, frequent: true })
     replay.advance(this.#facts, snapshot, this.#session.isPlaying)
   }
 
@@ -107,7 +111,7 @@ export class LabSource {
   }
 
   get cluster() {
-    const { exportTopic, importTopic } = this.#own ?? {}
+    const { exportTopic, importTopic } = this.#pageClients ?? {}
     return /** @type {any} */ ({ exportTopic, importTopic, brokers: () => [...this.snapshot().brokers.values()] })
   }
 
@@ -155,24 +159,24 @@ export class LabSource {
   /** @type {ClusterSource['stop']} */
   async stop(broker) {
     await this.#command({ do: 'stop', broker })
-    await this.#leaves(broker, 'stopping')
+    await this.#waitUntilLeaves(broker, 'stopping')
   }
 
   /** @type {ClusterSource['start']} */
   async start(broker) {
     await this.#command({ do: 'start', broker })
-    await this.#leaves(broker, 'starting')
+    await this.#waitUntilLeaves(broker, 'starting')
   }
 
   async addBroker() {
     await this.#command({ do: 'addBroker' })
     const id = Math.max(...this.#replay.model.brokers.keys())
-    await this.#leaves(id, 'starting')
+    await this.#waitUntilLeaves(id, 'starting')
     return id
   }
 
   /**
-   * The clock shows a refusal.
+   * Changes a link. It does not throw if the Lab refuses: the clock's bar shows that error.
    * @type {ClusterSource['setLink']}
    */
   setLink(from, to, { cut = false, delayMs = 0, lossRatio = 0 }) {
@@ -189,7 +193,7 @@ export class LabSource {
    * @param {number} id
    * @param {string} state
    */
-  async #leaves(id, state) {
+  async #waitUntilLeaves(id, state) {
     const replay = this.#replay
     const isDone = () => replay !== this.#replay || replay.model.brokers.get(id)?.state !== state
     await pushClock(this.#session, isDone)
@@ -199,21 +203,21 @@ export class LabSource {
 
   /** @type {ClusterSource['kafka']} */
   kafka(options) {
-    return this.#own.withOptions(options)
+    return this.#pageClients.withOptions(options)
   }
 
   /** @type {ClusterSource['fetchBatches']} */
   fetchBatches(options) {
-    return this.#own.fetchBatches(options)
+    return this.#pageClients.fetchBatches(options)
   }
 
   lend() {
     this.play()
-    return this.#lent.lend()
+    return this.#workerClients.lend()
   }
 
   async close() {
-    await Promise.all([this.#own?.close(), this.#lent?.close()])
+    await Promise.all([this.#pageClients?.close(), this.#workerClients?.close()])
   }
 
   takeOver = refuse

@@ -1,4 +1,4 @@
-// After an election: reads the new leader's log, to see whether the acknowledged records are in it.
+// After an election, this reads the new leader's log to see whether the acknowledged records are in it.
 import { decodeBatches } from '../../../sdk/index.js'
 import { fingerprint } from '../../source/receipts.js'
 
@@ -12,11 +12,11 @@ const READ_BYTES = 256 << 10
 const READ_TIMEOUT_MS = 4000
 /** After this many runs the next partition has its turn. */
 const TURN_RUNS = 2000
-/** An ack may reach the page before the leader's report of the append, but not by this much. */
+/** An ack may reach the page before the leader's report of the append, but by less than this, in ms. */
 const REPORT_MS = 2000
 
 /**
- * Decides what can be decided now. Rejects if the leader changes or does not answer.
+ * Closes the runs in doubt whose outcome can be decided now. Rejects if the leader changes or does not answer.
  * @param {PartitionLedger} book
  * @param {import('../../source/cluster-source.js').ClusterSource} source
  */
@@ -25,67 +25,72 @@ export async function audit(book, source) {
   if (!log) return
   const read = reader(book, source)
   const began = Date.now()
-  if (book.unproven !== null) await prove(book, book.unproven, log, read)
+  if (book.unproven !== null) await verifyKept(book, book.unproven, log, read)
   if (book.unproven !== null) return
+
   // In the order of offsets, one read serves many runs.
   const runs = [...book.open].filter((run) => book.doubts(run)).sort((a, b) => a.from - b.from)
   /** @type {Promise<unknown> | undefined} */
-  let answer
+  let leaderAnswered
   for (const run of runs.slice(0, TURN_RUNS)) {
     if (run.from < log.logStart) book.close(run, 'unchecked')
     else if (run.to <= log.highWatermark) {
       const first = await read(run.from)
-      book.close(run, await fateOf(run, Infinity, read), first?.leaderEpoch)
+      book.close(run, await outcomeOf(run, Infinity, read), first?.leaderEpoch)
     } else if (run.to > log.logEnd && began - run.at > REPORT_MS) {
       if (run.from >= log.highWatermark && run.from < log.logEnd) continue
-      // The report may be old. If the leader answers, its newer reports have come, too.
-      await (answer ??= read(log.highWatermark))
-      const fate = await fateOf(run, log.logEnd, read)
-      if (run.to > (book.log?.logEnd ?? Infinity)) book.close(run, fate)
+      // The report may be old, so wait for an answer of the leader. By then its newer reports have arrived too.
+      await (leaderAnswered ??= read(log.highWatermark))
+      const outcome = await outcomeOf(run, log.logEnd, read)
+      if (run.to > (book.log?.logEnd ?? Infinity)) book.close(run, outcome)
     }
   }
 }
 
 /**
+ * Compares the first and last record of a run with the log. The run is kept if both match, and lost if neither does.
  * @param {import('./book.js').Open} run
  * @param {number} end of the log
  * @param {Read} read
  */
-async function fateOf({ from, to, prints }, end, read) {
-  let found = 0
+async function outcomeOf({ from, to, prints }, end, read) {
+  let matchCount = 0
   for (const [index, offset] of [from, to - 1].entries()) {
     if (offset >= end) continue
     const record = (await read(offset))?.messages.find((one) => Number(one.offset) === offset)
     // Compaction has removed it.
     if (!record) return 'unchecked'
-    if (fingerprint(record) === prints[index]) found++
+    if (fingerprint(record) === prints[index]) matchCount++
   }
-  return /** @type {const} */ (['lost', 'unchecked', 'kept'])[found]
+  return /** @type {const} */ (['lost', 'unchecked', 'kept'])[matchCount]
 }
 
 /**
- * Kept records were written before `epoch`. If the log has another epoch at their offsets, or ends before them, they
- * are lost.
+ * Checks that the new leader has the kept records, which were written before `epoch`. They are lost if its log has
+ * another epoch at their offsets, or ends before them.
  * @param {PartitionLedger} book
  * @param {number} epoch
  * @param {import('./book.js').Offsets} log
  * @param {Read} read
  */
-async function prove(book, epoch, { logStart, highWatermark, logEnd }, read) {
+async function verifyKept(book, epoch, { logStart, highWatermark, logEnd }, read) {
   if (logEnd < book.keptEnd) book.cut(logEnd)
   if (highWatermark < book.keptEnd) return
-  const isOther = async (/** @type {number} */ offset) => {
+
+  const isReplaced = async (/** @type {number} */ offset) => {
     const batch = await read(offset)
     return (
       batch && batch.baseOffset <= offset && (batch.leaderEpoch >= epoch || batch.leaderEpoch < book.epochAt(offset))
     )
   }
+
+  // Binary search for the first offset whose record was replaced.
   let low = logStart
   let high = book.keptEnd - 1
-  if (low <= high && (await isOther(high))) {
+  if (low <= high && (await isReplaced(high))) {
     while (low < high) {
       const middle = Math.floor((low + high) / 2)
-      if (await isOther(middle)) high = middle
+      if (await isReplaced(middle)) high = middle
       else low = middle + 1
     }
     book.cut(low)

@@ -24,19 +24,19 @@ export class PartitionLedger {
   groups = new Map()
 
   /**
-   * The last report of each broker that runs.
+   * The last report of each running broker.
    * @type {Map<number, Offsets>}
    */
   reports = new Map()
 
   /**
-   * By group.
+   * The last committed offset, by group.
    * @type {Map<string, number>}
    */
   commits = new Map()
 
   /**
-   * The brokers that run and act as leader. A leader that is cut off does not know of its successor.
+   * The running brokers that act as leader. There may be several: one that is cut off does not know its successor.
    * @type {Set<number>}
    */
   claimants = new Set()
@@ -55,7 +55,7 @@ export class PartitionLedger {
    * The lowest kept offset of each of the latest leader epochs.
    * @type {Map<number, number>}
    */
-  #starts = new Map()
+  #epochStarts = new Map()
 
   #electedAt = 0
   #resignedAt = 0
@@ -71,7 +71,7 @@ export class PartitionLedger {
     this.journal = journal
   }
 
-  /** The leader's offsets. Undefined without a leader. */
+  /** The leader's offsets, or undefined without a leader. */
   get log() {
     return this.claimants.has(this.leader) ? this.reports.get(this.leader) : undefined
   }
@@ -86,7 +86,10 @@ export class PartitionLedger {
     return !this.log || this.unproven !== null || [...this.open].some((run) => this.doubts(run))
   }
 
-  /** @param {Open} run */
+  /**
+   * True if the run's ack may have come from another leader than the present one.
+   * @param {Open} run
+   */
   doubts({ acks, sentAt }) {
     return sentAt <= this.#electedAt || (acks === 1 && (this.claimants.size > 1 || sentAt <= this.#resignedAt))
   }
@@ -121,6 +124,7 @@ export class PartitionLedger {
     if (role === 'leader') this.claimants.add(broker)
     else if (this.claimants.delete(broker)) this.#resignedAt = Date.now()
     if (role !== 'leader' || epoch <= this.epoch) return
+
     if (this.epoch >= 0) this.#electedAt = Date.now()
     if (this.keptEnd) this.unproven ??= epoch
     this.leader = broker
@@ -134,22 +138,22 @@ export class PartitionLedger {
   }
 
   /**
-   * @param {number} who
+   * @param {number} broker
    * @param {Offsets} now
    * @param {number} at
    */
-  progressed(who, now, at) {
-    const before = this.reports.get(who) ?? now
-    const leads = this.claimants.has(who)
-    this.reports.set(who, now)
+  progressed(broker, now, at) {
+    const before = this.reports.get(broker) ?? now
+    const leads = this.claimants.has(broker)
+    this.reports.set(broker, now)
     this.step({
       kind: leads ? 'appended' : 'copied',
-      who,
+      who: broker,
       from: Math.max(before.logEnd, now.logStart),
       to: now.logEnd,
       at,
     })
-    if (leads) this.step({ kind: 'watermark', who, from: before.highWatermark, to: now.highWatermark, at })
+    if (leads) this.step({ kind: 'watermark', who: broker, from: before.highWatermark, to: now.highWatermark, at })
   }
 
   /**
@@ -178,9 +182,9 @@ export class PartitionLedger {
    * @param {{ group: string, from: number, to: number, at: number }} receipt
    */
   delivered(who, { group, from, to, at }) {
-    const own = entry(this.groups, group, () => ({ delivered: 0, seen: new Spans(), again: new Spans() }))
-    own.delivered += to - from
-    for (const known of own.seen.unite(from, to)) own.again.add(known.from, known.to)
+    const groupRecords = entry(this.groups, group, () => ({ delivered: 0, seen: new Spans(), again: new Spans() }))
+    groupRecords.delivered += to - from
+    for (const repeated of groupRecords.seen.unite(from, to)) groupRecords.again.add(repeated.from, repeated.to)
     this.step({ kind: 'delivered', who, group, from, to, at })
   }
 
@@ -190,13 +194,13 @@ export class PartitionLedger {
    * @param {number} at
    */
   committed(who, to, at) {
-    // A coordinator that starts reports old commits, too.
+    // A starting coordinator also reports old commits. Without an earlier commit or delivery, the step is empty.
     const from = this.commits.get(who) ?? this.groups.get(who)?.seen.list[0]?.from ?? to
     this.commits.set(who, to)
     this.step({ kind: 'committed', who, from, to, at })
   }
 
-  /** Keeps the records that are committed and not in doubt. */
+  /** Closes as kept the open records that are committed and not in doubt. */
   settle() {
     const { log } = this
     if (!log || this.unproven !== null) return
@@ -206,13 +210,14 @@ export class PartitionLedger {
   /**
    * @param {Open} run
    * @param {'kept' | 'lost' | 'unchecked'} fate
-   * @param {number} epoch in which a kept run was written
+   * @param {number} epoch the leader epoch in which a kept run was written
    */
   close(run, fate, epoch = this.epoch) {
     const { producer: who, from, to } = run
     if (!this.open.delete(run)) return
-    if (fate === 'kept') this.#starts.set(epoch, Math.min(from, this.#starts.get(epoch) ?? from))
-    if (this.#starts.size > EPOCHS_MAX) this.#starts.delete(Math.min(...this.#starts.keys()))
+
+    if (fate === 'kept') this.#epochStarts.set(epoch, Math.min(from, this.#epochStarts.get(epoch) ?? from))
+    if (this.#epochStarts.size > EPOCHS_MAX) this.#epochStarts.delete(Math.min(...this.#epochStarts.keys()))
     if (fate === 'unchecked') this.of(who).unchecked += to - from
     else this.of(who)[fate].add(from, to)
     if (fate === 'lost') this.step({ kind: 'lost', who, from, to, at: Date.now() })
@@ -223,24 +228,25 @@ export class PartitionLedger {
    * @param {number} offset
    */
   epochAt(offset) {
-    return Math.max(-1, ...[...this.#starts].filter(([, start]) => start <= offset).map(([epoch]) => epoch))
+    return Math.max(-1, ...[...this.#epochStarts].filter(([, start]) => start <= offset).map(([epoch]) => epoch))
   }
 
   /**
-   * The leader lacks the committed records from this offset on, as after an unclean election.
+   * Marks the kept records from this offset on as lost, because the leader lacks them, as after an unclean election.
    * @param {number} offset
    */
   cut(offset) {
-    for (const [who, own] of this.producers) {
-      const { removed, unsure } = own.kept.cut(offset)
-      own.unchecked += unsure
+    for (const [who, records] of this.producers) {
+      const { removed, unsure } = records.kept.cut(offset)
+      records.unchecked += unsure
       for (const { from, to, count } of removed) {
-        own.lost.add(from, to, count)
+        records.lost.add(from, to, count)
         if (count === to - from) this.step({ kind: 'lost', who, from, to, at: Date.now() })
       }
     }
-    // Other records get these offsets.
-    for (const [epoch, start] of this.#starts) if (start >= offset) this.#starts.delete(epoch)
+
+    // Other records will reuse these offsets, so forget what is known about them.
+    for (const [epoch, start] of this.#epochStarts) if (start >= offset) this.#epochStarts.delete(epoch)
     for (const { seen } of this.groups.values()) seen.cut(offset)
   }
 

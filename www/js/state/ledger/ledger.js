@@ -1,5 +1,5 @@
-// The ledger of the live cluster: the receipts of this page's clients beside the brokers' reports. It goes on during a
-// pause, begins anew with each load of the page, and forgets a topic that is deleted.
+// The ledger of the live cluster. It compares the receipts of this page's clients with the brokers' reports. It keeps
+// running during a pause, starts empty with each load of the page, and forgets a topic that is deleted.
 import { isDown } from '../brokers.js'
 import { isInternalTopic } from '../internal-topics.js'
 import { audit } from './audit.js'
@@ -30,14 +30,14 @@ export class LiveLedger {
   journal = new Journal()
   since = Date.now()
   #source
-  #open = 0
+  #openRuns = 0
   #isAuditing = false
 
   /** @param {import('../../source/cluster-source.js').ClusterSource} source */
   constructor(source) {
     this.#source = source
-    this.#take()
-    source.subscribe((event) => this.#heard(event))
+    this.#loadSnapshot()
+    source.subscribe((event) => this.#onClusterEvent(event))
     source.onReceipt?.((client, receipt) => this.note(client, receipt))
     setInterval(() => this.#settle(), SETTLE_EVERY_MS)
   }
@@ -56,7 +56,7 @@ export class LiveLedger {
   }
 
   /**
-   * By producer.
+   * A topic's accounts, by producer.
    * @param {string} topic
    * @returns {Map<string, Account>}
    */
@@ -71,15 +71,15 @@ export class LiveLedger {
   counts(topic) {
     const books = this.books(topic)
     const accounts = [...this.accounts(topic).values()]
-    const fates = books.flatMap(({ producers }) => [...producers.values()])
+    const producerRecords = books.flatMap(({ producers }) => [...producers.values()])
     const groups = books.flatMap((book) => [...book.groups.values()])
     return {
       sent: sum(accounts, ({ sent }) => sent),
       acked: sum(accounts, ({ acked }) => acked),
       failed: sum(accounts, ({ failed }) => failed),
       unconfirmed: sum(accounts, ({ unconfirmed }) => unconfirmed),
-      lost: sum(fates, ({ lost }) => lost.count),
-      unchecked: sum(accounts, ({ unplaced }) => unplaced) + sum(fates, ({ unchecked }) => unchecked),
+      lost: sum(producerRecords, ({ lost }) => lost.count),
+      unchecked: sum(accounts, ({ unplaced }) => unplaced) + sum(producerRecords, ({ unchecked }) => unchecked),
       deliveredAgain: sum(groups, ({ again }) => again.count),
       inDoubt: books.filter((book) => book.isInDoubt).length,
     }
@@ -92,6 +92,7 @@ export class LiveLedger {
   note(client, receipt) {
     const { topic, at } = receipt
     if (receipt.kind === 'delivered') return this.#book(topic, receipt.partition).delivered(client, receipt)
+
     const { kind, count, acks } = receipt
     const account = entry(this.#topic(topic).accounts, client, () => ({
       sent: 0,
@@ -104,10 +105,11 @@ export class LiveLedger {
     account[kind] += count
     account.acks = acks
     if (kind === 'sent' && acks === 0) account.unconfirmed += count
+
     if (receipt.kind !== 'acked') return
     account.unplaced += count
     for (const run of receipt.runs) {
-      if (this.#open++ >= OPEN_MAX) break
+      if (this.#openRuns++ >= OPEN_MAX) break
       account.unplaced -= run.to - run.from
       this.#book(topic, run.partition).acked({ ...run, producer: client, acks, sentAt: receipt.sentAt, at })
     }
@@ -127,7 +129,7 @@ export class LiveLedger {
     return entry(this.#topic(topic).books, partition, () => new PartitionLedger(topic, partition, this.journal))
   }
 
-  #take() {
+  #loadSnapshot() {
     const { topics, brokers } = this.#source.snapshot()
     for (const [topic, partitions] of topics) {
       if (isInternalTopic(topic)) continue
@@ -142,7 +144,7 @@ export class LiveLedger {
   }
 
   /** @param {any} event */
-  #heard(event) {
+  #onClusterEvent(event) {
     const { type, broker, topic, partition, at } = event
     if (isInternalTopic(topic)) return
     const book = () => this.#book(topic, partition)
@@ -166,17 +168,18 @@ export class LiveLedger {
         for (const one of this.books()) for (const id of one.reports.keys()) one.ended(id)
         return
       case 'ownerChanged':
-        return this.#take()
+        return this.#loadSnapshot()
     }
   }
 
   async #settle() {
     const books = this.books()
     for (const book of books) book.settle()
-    this.#open = sum(books, ({ open }) => open.size)
+    this.#openRuns = sum(books, ({ open }) => open.size)
+
     if (this.#isAuditing) return
     this.#isAuditing = true
-    // After a failure the partition stays in doubt, which the page says, and is read again.
+    // If an audit fails, the partition stays in doubt. The page shows that, and the next round tries again.
     for (const book of books) if (book.isInDoubt) await audit(book, this.#source).catch(() => {})
     this.#isAuditing = false
   }
@@ -185,6 +188,6 @@ export class LiveLedger {
 /**
  * @template T
  * @param {T[]} list
- * @param {(entry: T) => number} of
+ * @param {(entry: T) => number} valueOf
  */
-const sum = (list, of) => list.reduce((total, entry) => total + of(entry), 0)
+const sum = (list, valueOf) => list.reduce((total, entry) => total + valueOf(entry), 0)

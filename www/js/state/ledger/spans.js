@@ -8,7 +8,7 @@ const SHOWN_MAX = 3
 /** A set of offsets, stored as ranges. */
 export class Spans {
   /**
-   * In the order of their offsets. Beyond the limit the two lowest become one, which has gaps.
+   * The spans in the order of their offsets. Beyond the limit, the two lowest are joined into one with gaps.
    * @type {Span[]}
    */
   list = []
@@ -33,23 +33,24 @@ export class Spans {
   }
 
   /**
-   * Adds the offsets that are new, and returns the others.
+   * Adds those of these offsets that are new, and returns the ranges that were already there.
    * @param {number} from
    * @param {number} to
    */
   unite(from, to) {
-    const known = this.list
+    const overlaps = this.list
       .filter((span) => span.from < to && from < span.to)
       .map((span) => ({ from: Math.max(from, span.from), to: Math.min(to, span.to) }))
-    for (const next of [...known, { from: to, to }]) {
+    for (const next of [...overlaps, { from: to, to }]) {
       if (from < next.from) this.add(from, next.from)
       from = next.to
     }
-    return known
+    return overlaps
   }
 
   /**
-   * Removes all from an offset on. `unsure`: the records of a span with gaps, which can't be divided.
+   * Removes the offsets from this one on. `unsure` counts the records of a span with gaps that contains the offset,
+   * since such a span can't be divided.
    * @param {number} offset
    */
   cut(offset) {

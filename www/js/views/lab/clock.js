@@ -32,13 +32,13 @@ const speedName = (/** @type {number} */ speed) =>
 
 /** The playback controls of a Lab's session. */
 class Clock extends Part {
-  #kind = 'any'
+  #stepKind = 'any'
 
   /**
    * The scrubber's length and value while the reader holds it.
    * @type {{ span: number, to: number } | null}
    */
-  #held = null
+  #scrubbing = null
 
   connectedCallback() {
     super.connectedCallback()
@@ -52,7 +52,8 @@ class Clock extends Part {
     if (!session.run) return ''
     const { clock, marks } = session.run.snapshot
     const span =
-      this.#held?.span ?? (session.end === Infinity ? Math.ceil((clock.horizon + 1) / SPAN_MS) * SPAN_MS : session.end)
+      this.#scrubbing?.span ??
+      (session.end === Infinity ? Math.ceil((clock.horizon + 1) / SPAN_MS) * SPAN_MS : session.end)
     const action = session.isPlaying ? 'pause' : clock.now >= session.end ? 'replay' : 'play'
     const step = (/** @type {string} */ name, /** @type {string} */ d) =>
       html`<button
@@ -84,10 +85,10 @@ class Clock extends Part {
             type="range"
             min="0"
             max=${span}
-            .value=${live(String(this.#held?.to ?? clock.now))}
+            .value=${live(String(this.#scrubbing?.to ?? clock.now))}
             aria-label=${t('lab.clock.time')}
             aria-valuetext=${seconds(clock.now)}
-            @input=${(/** @type {Entered} */ { target }) => session.scrub((this.#held = { span, to: Number(target.value) }).to)}
+            @input=${(/** @type {Entered} */ { target }) => session.scrub((this.#scrubbing = { span, to: Number(target.value) }).to)}
             @change=${() => this.#release()}
             @keydown=${(/** @type {KeyboardEvent} */ event) => this.#nudge(event)}
             @keyup=${() => this.#release()}
@@ -114,7 +115,7 @@ class Clock extends Part {
             name="step"
             aria-label=${t('lab.clock.stepTo')}
             title=${t('lab.clock.stepTo')}
-            @change=${(/** @type {Entered} */ { target }) => (this.#kind = target.value)}
+            @change=${(/** @type {Entered} */ { target }) => (this.#stepKind = target.value)}
           >
             ${STEPS.map((kind) => html`<option value=${kind}>${t(`lab.step.${kind}`)}</option>`)}
           </select>
@@ -133,7 +134,7 @@ class Clock extends Part {
   }
 
   /**
-   * An arrow key on the scrubber. While it is held, the address stays.
+   * Handles an arrow key on the scrubber. The page's address is updated only when the key is released.
    * @param {KeyboardEvent} event
    */
   #nudge(event) {
@@ -141,20 +142,20 @@ class Clock extends Part {
     if (!by || event.altKey || event.metaKey) return
     event.preventDefault()
     const span = Number(/** @type {HTMLInputElement} */ (event.target).max)
-    this.#held = { span, to: Math.max(0, Math.min((this.#held?.to ?? this.session.now) + by, span)) }
-    this.session.scrub(this.#held.to)
+    this.#scrubbing = { span, to: Math.max(0, Math.min((this.#scrubbing?.to ?? this.session.now) + by, span)) }
+    this.session.scrub(this.#scrubbing.to)
   }
 
   async #release() {
-    const held = this.#held
-    if (held) await this.session.jump(held.to)
-    if (this.#held === held) this.#held = null
+    const scrubbing = this.#scrubbing
+    if (scrubbing) await this.session.jump(scrubbing.to)
+    if (this.#scrubbing === scrubbing) this.#scrubbing = null
     this.requestUpdate()
   }
 
   /** @param {boolean} back */
   #step(back) {
-    return this.session.search('step', { kind: this.#kind, back })
+    return this.session.search('step', { kind: this.#stepKind, back })
   }
 
   /** @param {import('../../lab/types.js').Fact} mark */

@@ -53,7 +53,7 @@ export function diagram(session, { traffic = [], scene }) {
 }
 
 /**
- * Whoever writes, the brokers, and the consumers. Null is the storage of the broker before it.
+ * The lanes from left to right: the writers, the brokers, and the consumers. Null is the preceding broker's storage.
  * @param {import('../../lab/types.js').Scene} scene
  * @param {Fact[]} traffic
  * @returns {(Node | null)[]}
@@ -76,7 +76,7 @@ function lanesOf({ clients }, traffic) {
  * @param {(Node | null)[]} lanes
  */
 function drawn(fact, lanes) {
-  const own = lanes.indexOf(fact.node)
+  const laneIndex = lanes.indexOf(fact.node)
   const arrow = (
     /** @type {number} */ from,
     /** @type {number} */ to,
@@ -88,12 +88,12 @@ function drawn(fact, lanes) {
       ${css({ '--from': String(Math.min(from, to)), '--length': String(Math.abs(to - from)) })}
       ><span>${label}</span></span
     >`
-  if (fact.kind === 'stored') return arrow(own + 1, own, 'response', `✓ ${recordNames(fact.numbers)}`)
+  if (fact.kind === 'stored') return arrow(laneIndex + 1, laneIndex, 'response', `✓ ${recordNames(fact.numbers)}`)
   if (fact.kind !== 'frame') return sentence(fact)
   const kind = `${fact.answers === null ? '' : 'response'} ${fact.arrives === null ? 'lost' : ''} ${fact.error ? 'refused' : ''}`
   // A follower's request names the records that it has stored, but does not carry them.
   return arrow(
-    own,
+    laneIndex,
     lanes.indexOf(fact.to),
     kind,
     fact.api === 'Fetch' && fact.answers === null ? fact.api : frameLabel(fact),

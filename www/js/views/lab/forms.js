@@ -30,13 +30,13 @@ const IN_LESSON = {
   ],
 }
 /**
- * A command's sentence with blanks is its name in the list.
+ * An ellipsis for each field of a command. The list of commands shows each one's sentence with these blanks.
  * @param {string} kind
  */
 const blanks = (kind) => Object.fromEntries(fieldsOf(kind).map(({ name }) => [name, '…']))
 
 /**
- * A dialog that closes when `submit` finds nothing wrong.
+ * Opens a dialog with a form, which closes when `submit` resolves without an error.
  * @param {() => string} title
  * @param {(update: () => void) => unknown} fields
  * @param {() => Promise<Error | null>} submit
@@ -44,7 +44,7 @@ const blanks = (kind) => Object.fromEntries(fieldsOf(kind).map(({ name }) => [na
 export function formDialog(title, fields, submit) {
   /** @type {Error | null} */
   let error = null
-  const submitted = async (/** @type {Event} */ event) => {
+  const onSubmit = async (/** @type {Event} */ event) => {
     event.preventDefault()
     error = await submit()
     if (error) dialog.update()
@@ -54,7 +54,7 @@ export function formDialog(title, fields, submit) {
     title,
     wide: true,
     body: ({ update }) =>
-      html`<form class="stacked" @submit=${submitted}>
+      html`<form class="stacked" @submit=${onSubmit}>
         ${fields(update)} ${errorNote(error)}
         <div class="row end"><button class="primary">${t('lab.form.ok')}</button></div>
       </form>`,
@@ -72,10 +72,11 @@ export function askCommand({ command, others, inLesson = false, submit }) {
   // Not every value of a file can be typed, so an untouched field keeps its value.
   const valueIn = (/** @type {Field} */ { name, kind, isList }) =>
     texts[name] === typed(command[name]) ? command[name] : valueOf(isList ? `${kind}s` : kind, texts[name].trim())
-  const input = (/** @type {Field} */ { name, kind, isList, isRequired, default: usual }) => {
-    const fallback = isRequired ? undefined : typed(usual ?? IF_EMPTY[name])
+
+  const input = (/** @type {Field} */ { name, kind, isList, isRequired, default: defaultValue }) => {
+    const fallback = isRequired ? undefined : typed(defaultValue ?? IF_EMPTY[name])
     const label = t(`lab.field.${name}`)
-    // In a lesson a field may have a value for each run, which needs a text.
+    // In a lesson, a field may have a value for each run, which only a text field can hold.
     const isChoice = Array.isArray(kind) && !texts[name]?.includes('|') && !inLesson
     const chosen = texts[name] || fallback
     if (isChoice && kind[0] === true && fallback)
@@ -87,12 +88,14 @@ export function askCommand({ command, others, inLesson = false, submit }) {
           @change=${(/** @type {Entered} */ { target }) => (texts[name] = String(target.checked))}
         />${label}</label
       >`
+
     if (isChoice)
       return html`<label
         >${label}<select name=${name} @change=${(/** @type {Entered} */ { target }) => (texts[name] = target.value)}>
           ${[...(fallback ? [] : ['']), ...kind.map(String)].map((value) => html`<option value=${value} .selected=${live(value === chosen)}>${/^\d/.test(value) ? value : t(`lab.choice.${value || 'usual'}`)}</option>`)}
         </select></label
       >`
+
     const isName = kind === 'name' && !isList
     const offered = Array.isArray(kind) ? kind : isName ? others.flatMap((other) => other[name] ?? []) : []
     return html`<label class=${kind === 'config' ? 'whole' : ''}
@@ -113,6 +116,7 @@ export function askCommand({ command, others, inLesson = false, submit }) {
       </datalist></label
     >`
   }
+
   const form = (/** @type {() => void} */ update) =>
     html`<select
         name="do"
@@ -131,6 +135,7 @@ export function askCommand({ command, others, inLesson = false, submit }) {
       </select>
       <div class="lab-fields">${fields().map(input)}</div>
       ${inLesson ? html`<p class="hint">${t('lab.form.byRun')}</p>` : ''}`
+
   formDialog(
     () => t('lab.form.command'),
     form,
@@ -158,12 +163,12 @@ export function checkFields(check, changed) {
       all.map(([name, subject, sign, value]) => `${name}${subject && `:${subject}`} ${sign} ${value}`).join(' and '),
     )
   const line = (/** @type {string[]} */ row, /** @type {number} */ index) => {
-    const sets =
+    const setterOf =
       (/** @type {number} */ column) =>
       (/** @type {Entered} */ { target }) =>
         write(rows.with(index, row.with(column, target.value.trim())))
     return html`<div class="check-fields">
-      <select name="figure" aria-label=${t('lab.check.figure')} @change=${sets(0)}>
+      <select name="figure" aria-label=${t('lab.check.figure')} @change=${setterOf(0)}>
         ${FIGURES.map((name) => html`<option value=${name} .selected=${live(name === row[0])}>${figureName(name)}</option>`)}
       </select>
       <input
@@ -171,12 +176,12 @@ export function checkFields(check, changed) {
         aria-label=${t('lab.check.subject')}
         placeholder=${t('lab.check.subject')}
         .value=${live(row[1])}
-        @input=${sets(1)}
+        @input=${setterOf(1)}
       />
-      <select name="sign" aria-label=${t('lab.check.sign')} @change=${sets(2)}>
+      <select name="sign" aria-label=${t('lab.check.sign')} @change=${setterOf(2)}>
         ${SIGNS.map((sign) => html`<option .selected=${live(sign === row[2])}>${sign}</option>`)}
       </select>
-      <input name="value" aria-label=${t('lab.check.value')} .value=${live(row[3])} @input=${sets(3)} />
+      <input name="value" aria-label=${t('lab.check.value')} .value=${live(row[3])} @input=${setterOf(3)} />
       <button type="button" class="small" @click=${() => write(index ? rows.toSpliced(index, 1) : [...rows, row])}>
         ${t(index ? 'lab.remove' : 'lab.check.and')}
       </button>

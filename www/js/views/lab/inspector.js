@@ -1,4 +1,4 @@
-// What the reader has clicked: a fact with its causes, a partition, a broker or a client.
+// The details of what the reader has clicked: a fact with its causes, a partition, a broker or a client.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { term, withTerms } from '../../kit/terms.js'
@@ -37,8 +37,8 @@ export function details(session, { explanation, scene }, selection, isFree) {
     case 'record':
       return absent
     case 'partition': {
-      const known = scene.partitions.find((one) => partitionName(one) === partitionName(selection))
-      return known ? ofPartition(session, known) : absent
+      const partition = scene.partitions.find((one) => partitionName(one) === partitionName(selection))
+      return partition ? ofPartition(session, partition) : absent
     }
     case 'broker': {
       const broker = scene.brokers.find(({ id }) => id === selection.id)
@@ -148,17 +148,17 @@ function ofFrame(session, { fields, bytes, request, response, awaited }) {
 
 /**
  * @param {Session} session
- * @param {import('../../lab/types.js').Partition} known
+ * @param {import('../../lab/types.js').Partition} partitionState
  */
-function ofPartition(session, known) {
-  const { topic, partition, leader, leaderEpoch, isr, elr, highWatermark, committed } = known
-  const row = (/** @type {unknown} */ name, /** @type {unknown} */ value, /** @type {unknown} */ of) => {
-    const why = async () =>
-      session.select({ kind: 'fact', id: (await session.ask({ lastChange: { topic, partition, of } })) ?? 0 })
+function ofPartition(session, partitionState) {
+  const { topic, partition, leader, leaderEpoch, isr, elr, highWatermark, committed } = partitionState
+  const row = (/** @type {unknown} */ name, /** @type {unknown} */ value, /** @type {unknown} */ subject) => {
+    const selectLastChange = async () =>
+      session.select({ kind: 'fact', id: (await session.ask({ lastChange: { topic, partition, of: subject } })) ?? 0 })
     return html`<dt>${name}</dt>
       <dd>
         ${value}
-        ${of ? html`<button type="button" class="small" data-why=${of} @click=${why}>${t('lab.why')}</button>` : ''}
+        ${subject ? html`<button type="button" class="small" data-why=${subject} @click=${selectLastChange}>${t('lab.why')}</button>` : ''}
       </dd>`
   }
   const named = (/** @type {string} */ id) => term(id, t(`lab.figure.${id}`))

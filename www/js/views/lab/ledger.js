@@ -12,10 +12,10 @@ import { figureName } from './words.js'
 
 /** Figures that are shown although they are 0. */
 const ALWAYS = ['sent', 'acked', 'inLog', 'reachedLog', 'offsetsInLog', 'lost', 'delivered', 'deliveredAgain', 'lag']
-/** The same in a run with queues. */
+/** The figures that a run with queues shows although they are 0. */
 const ALWAYS_OF_QUEUES = ['published', 'vanished', 'queued', 'finished']
 /**
- * Worst first, each with the rows that count it.
+ * The figures that mean harm, the worst first, each with the kind of rows that count it.
  * @type {[string, 'producers' | 'groups'][]}
  */
 const HARMS = [
@@ -40,11 +40,11 @@ const countOf = ({ figures }, figure) => figures.find(([name, { value }]) => nam
 export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
   const rows = (/** @type {'producers' | 'topics' | 'groups'} */ part, shown = ledger[part]) =>
     shown.map((row) => rowView(t(`lab.ledger.${part}`, { name: row.name }), row))
-  const repeats = (/** @type {Row} */ topic) =>
+  const repeatsProducerRow = (/** @type {Row} */ topic) =>
     ledger.producers.some((row) =>
       topic.figures.every(([name, { value }]) => value === (countOf(row, name)?.value ?? 0)),
     )
-  const topics = ledger.topics.filter((topic) => !repeats(topic))
+  const topics = ledger.topics.filter((topic) => !repeatsProducerRow(topic))
   return html`<div class="ledger">${verdict} ${rows('producers')} ${rows('topics', topics)} ${rows('groups')}</div>`
 }
 

@@ -40,13 +40,13 @@ class LabMap extends Part {
     super.connectedCallback()
     const rem = () => parseFloat(getComputedStyle(document.documentElement).fontSize)
     const measure = () => (this.room = (this.clientWidth - 2) / rem())
-    const sizes = new ResizeObserver(() => requestAnimationFrame(() => this.isConnected && measure()))
-    sizes.observe(this)
+    const observer = new ResizeObserver(() => requestAnimationFrame(() => this.isConnected && measure()))
+    observer.observe(this)
     measure()
-    this.own(() => sizes.disconnect())
+    this.own(() => observer.disconnect())
   }
 
-  /** While the clock runs, the ledger is fetched less often than the scene, and all figures must be of one time. */
+  /** While playing, draws only for a new ledger, which is fetched less often than the scene and must agree with it. */
   shouldUpdate() {
     return !this.session.isPlaying || !this.hasUpdated || this.run?.snapshot.ledger !== this.#ledger
   }
@@ -61,6 +61,7 @@ class LabMap extends Part {
     const nodes = all.filter(isLinked)
     const spare = all.filter((node) => !isLinked(node))
     const edges = [...graph.edges.values()]
+
     const isSelected = (/** @type {{ selection: Selection }} */ { selection }) =>
       run === session.run && isSame(selection, session.focus.selection)
     const picked = all.find((node) => parts.get(node)?.some(isSelected))
@@ -112,7 +113,7 @@ class LabMap extends Part {
 customElements.define('tabmq-lab-map', LabMap)
 
 /**
- * The map has no brokers, so it says when they hold messages up; otherwise ''.
+ * Says that brokers or the queue server are down, since the map does not draw them. Returns '' if none is.
  * @param {import('../../lab/types.js').Scene} scene
  */
 function outage({ brokers, queues }) {

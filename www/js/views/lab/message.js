@@ -18,7 +18,7 @@ import { factWords, seconds } from './words.js'
 const LISTED_MAX = 400
 
 /**
- * Stops the clock, so that the history stays true.
+ * Opens a message in the viewer. It stops the clock first, so that the history stays true.
  * @param {Session} session
  * @param {Ref} ref
  */
@@ -71,7 +71,7 @@ async function ofLog(session, id) {
   const { record, facts } = await session.ask({ trace: { record: id } })
   if (!record) return null
   const { producer, number, key, content, hash, place, fate } = record
-  // As the Lab's producers write it (lab/src/actors/writer.rs).
+  // Build the value as the Lab's producers write it (lab/src/actors/writer.rs).
   const value = producer && { plain: `${producer} #${number}`, poison: 'poison', tombstone: null }[content]
   const isHashed = producer && key !== null && place
   return {
@@ -100,8 +100,8 @@ async function ofQueues(session, { id, queue, text }) {
   const message = number ? await session.ask({ message: { number } }) : null
   if (!message) return null
   const { publisher, key, body, facts } = message
-  const by = commandOf(script, publisher, facts[0].at)
-  const { exchange = '', destination, persistent = true, grouped, property } = by ?? { do: '' }
+  const publisherCommand = commandOf(script, publisher, facts[0].at)
+  const { exchange = '', destination, persistent = true, grouped, property } = publisherCommand ?? { do: '' }
   const fields = destination
     ? [
         ['destination', destination],

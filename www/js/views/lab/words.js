@@ -10,7 +10,7 @@ import { nodeName, partitionName } from '../picture/names.js'
 /** @typedef {import('../../lab/types.js').Fact} Fact */
 
 /**
- * 2.304 s
+ * Formats a time in seconds, such as “2.304 s”.
  * @param {number} ms
  */
 export const seconds = (ms) => t('lab.seconds', { time: (ms / 1000).toFixed(3) })
@@ -22,7 +22,7 @@ const QUEUE_SERVER = 'queue server'
 export const actorName = (node) => (node === QUEUE_SERVER ? t('queues.server') : nodeName(node))
 
 /**
- * #4, #5
+ * Lists records by their numbers, such as “#4, #5”.
  * @param {number[]} numbers
  */
 export function recordNames(numbers) {
@@ -34,7 +34,7 @@ export function recordNames(numbers) {
 export const outputWords = ({ outputs = [] }) => outputs.map(({ name }) => `→\u00a0${name}`).join(' ')
 
 /**
- * The name of `lag:billing`.
+ * The label of a figure, such as `lag:billing`.
  * @param {string} figure
  */
 export function figureName(figure) {
@@ -43,14 +43,14 @@ export function figureName(figure) {
 }
 
 /**
- * Why no run is shown yet.
+ * The note that says why no run is shown yet.
  * @param {import('../../lab/session.js').Session} session
  */
 export const loadingNote = ({ engine }) =>
   html`<p class="note" role="status" data-loading>${t(engine.isBuilding ? 'lab.building' : 'lab.loading')}</p>`
 
 /**
- * Why something was not done.
+ * The note that says why an action has failed.
  * @param {Error | null} error
  */
 export function errorNote(error) {
@@ -63,7 +63,7 @@ export function errorNote(error) {
 }
 
 /**
- * A sentence with the required fields, and the optional ones behind it.
+ * Describes a command as a sentence with its required fields, followed by the optional ones in parentheses.
  * @param {import('../../lab/types.js').Command} command
  */
 export function commandWords(command) {
@@ -88,7 +88,7 @@ export function frameLabel({ api, answers, numbers, error }) {
 }
 
 /**
- * Which text explains a broken invariant. A reader can break some on purpose.
+ * The key of the text that explains a broken invariant. A user can break some invariants on purpose.
  * @param {Fact} violation
  */
 export function ruleOf({ invariant }) {

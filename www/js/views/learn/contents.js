@@ -15,12 +15,12 @@ import { BROKERS, BROKER_NAMES, pathOf } from '../../shell/broker.js'
  * @import { SearchResult } from './search.js'
  */
 
-/** Of these statements an older book says something else: `learn.<statement>.now`. */
+/** The statements on which older books say something else. The text `learn.<statement>.now` explains the change. */
 const CHANGED = ['again', 'keyless', 'acks', 'quorum']
 
 /**
- * An app's cluster has no presets.
- * @param {SearchHit} found
+ * False for a preset on an app's cluster, which has no presets.
+ * @param {SearchHit} hit
  */
 const isAvailable = ({ kind }) => kind !== 'preset' || !app.source || app.isPlayground
 
@@ -73,7 +73,7 @@ class Contents extends View {
   #chapters = []
 
   /** The statement that was scrolled to. */
-  #shown = ''
+  #scrolledTo = ''
   #query = ''
 
   /**
@@ -109,8 +109,8 @@ class Contents extends View {
     const query = this.#query.trim()
     const answer = query ? this.#search?.(query) : undefined
     const found = answer?.found.filter(isAvailable)
-    const waiting = this.#error ? explain(this.#error) : t('lessons.loading')
-    const status = answer && found ? summaryOf({ ...answer, found }) : waiting
+    const pendingStatus = this.#error ? explain(this.#error) : t('lessons.loading')
+    const status = answer && found ? summaryOf({ ...answer, found }) : pendingStatus
     return html`<header>
         <h1>${t('learn.title')}</h1>
         <p>${t('learn.lead')}</p>
@@ -121,7 +121,7 @@ class Contents extends View {
             aria-label=${t('learn.search')}
             placeholder=${t('learn.search')}
             .value=${live(this.#query)}
-            @input=${(/** @type {import('../../kit/field.js').Entered} */ { target }) => this.#ask(target.value)}
+            @input=${(/** @type {import('../../kit/field.js').Entered} */ { target }) => this.#setQuery(target.value)}
           />
           <span class="note ${answer?.isPartial ? 'no-answer' : ''}" role="status">${query && status}</span>
         </div>
@@ -158,17 +158,18 @@ class Contents extends View {
   }
 
   updated() {
-    if (!this.#lessons || this.statement === this.#shown) return
-    this.#shown = this.statement
-    // After the shell has scrolled a new view to its top.
+    if (!this.#lessons || this.statement === this.#scrolledTo) return
+    this.#scrolledTo = this.statement
+    // Wait a frame, because the shell first scrolls a new view to its top.
     requestAnimationFrame(() => this.querySelector('.statement.named')?.scrollIntoView({ block: 'center' }))
   }
 
   /** @param {string} query */
-  async #ask(query) {
+  async #setQuery(query) {
     this.#query = query
     this.requestUpdate()
     if (!query || !this.#lessons || this.#search || this.#isLoadingSearch) return
+
     this.#isLoadingSearch = true
     try {
       this.#search = await (await import('./search.js')).createSearch(this.#lessons)
@@ -179,18 +180,18 @@ class Contents extends View {
     this.requestUpdate()
   }
 
-  /** @param {SearchHit} found */
-  #result(found) {
-    const { address, title, text, brokers } = this.#shownOf(found)
-    return html`<li data-kind=${found.kind}>
+  /** @param {SearchHit} hit */
+  #result(hit) {
+    const { address, title, text, brokers } = this.#describeHit(hit)
+    return html`<li data-kind=${hit.kind}>
       ${heading(title, address)}
-      <small>${[t(`learn.found.${found.kind}`), brokers.join(', ')].filter(Boolean).join(' · ')}</small>
+      <small>${[t(`learn.found.${hit.kind}`), brokers.join(', ')].filter(Boolean).join(' · ')}</small>
       <p>${text}</p>
     </li>`
   }
 
-  /** @param {SearchHit} found */
-  #shownOf({ kind, id, brokers }) {
+  /** @param {SearchHit} hit */
+  #describeHit({ kind, id, brokers }) {
     if (kind === 'term')
       return { address: lessonOf(id), title: glossary()[id].name, text: glossary()[id].text, brokers }
     if (kind === 'lesson') {
@@ -224,15 +225,16 @@ class Contents extends View {
   }
 
   /**
-   * Folded, unless the address names a statement in it or the reader has begun it.
+   * Draws a chapter. It is folded unless the address names one of its statements or the reader has begun it.
    * @param {string} name
    * @param {Record<string, string[]>} statements
    */
   #chapter(name, statements) {
-    const all = Object.values(statements).flat()
-    const [main] = this.#brokers(all[0])
-    const done = all.filter(isDone).length
-    const isUnderWay = done < all.length && all.some((id) => isDone(id) && !SHORT_PATH.includes(id))
+    const lessonIds = Object.values(statements).flat()
+    const [mainBroker] = this.#brokers(lessonIds[0])
+    const done = lessonIds.filter(isDone).length
+    const isUnderWay = done < lessonIds.length && lessonIds.some((id) => isDone(id) && !SHORT_PATH.includes(id))
+
     const statement = (/** @type {[string, string[]]} */ [id, lessons]) =>
       html`<li class="statement ${id === this.statement ? 'named' : ''}" data-statement=${id}>
         <div>
@@ -241,7 +243,7 @@ class Contents extends View {
           ${CHANGED.includes(id) ? html`<p><b>${t('learn.changed')}</b> ${t(`learn.${id}.now`)}</p>` : ''}
         </div>
         <ul>
-          ${lessons.map((lesson) => this.#link(lesson, false, name === 'choice' || this.#brokers(lesson).join() !== main))}
+          ${lessons.map((lesson) => this.#link(lesson, false, name === 'choice' || this.#brokers(lesson).join() !== mainBroker))}
         </ul>
       </li>`
     return html`<details
@@ -251,7 +253,7 @@ class Contents extends View {
     >
       <summary>
         <b>${t(`learn.chapter.${name}`)}</b>
-        <small>${t(done ? 'learn.chapter.progress' : 'learn.chapter.size', { done, count: all.length })}</small>
+        <small>${t(done ? 'learn.chapter.progress' : 'learn.chapter.size', { done, count: lessonIds.length })}</small>
       </summary>
       <ol>
         ${Object.entries(statements).map(statement)}
@@ -280,7 +282,7 @@ class Contents extends View {
   }
 
   async #load() {
-    // A lesson that does not arrive is listed by its id, and says why when it is opened.
+    // A lesson that fails to load is listed by its id. Opening it shows the error.
     const load = (/** @type {string} */ id) =>
       fetchLesson(id)
         .then((json) => JSON.parse(json))
@@ -288,11 +290,12 @@ class Contents extends View {
     const texts = Promise.all(['course', 'queues-course', 'queues'].map(addTexts)).catch(
       (error) => void (this.#error = error),
     )
+
     const lessons = await Promise.all(LESSONS.map(load))
     this.#chapters = (await texts) ? Object.entries(CHAPTERS) : []
     this.#lessons = Object.fromEntries(LESSONS.map((id, index) => [id, lessons[index]]))
     // The reader may have begun to type.
-    await this.#ask(this.#query)
+    await this.#setQuery(this.#query)
   }
 }
 customElements.define('tabmq-contents', Contents)

@@ -27,7 +27,7 @@ export class Fields {
   /**
    * @param {Lesson} draft
    * @param {() => void} edited
-   * @param {string} wrong the place of the last mistake
+   * @param {string} wrong the path of the field with the last validation error, such as `steps[2]`
    */
   constructor(draft, edited, wrong) {
     this.draft = draft
@@ -101,8 +101,8 @@ export class Fields {
   #list(name, fields) {
     /** @type {Item[]} */
     const items = this.draft[name] ?? []
-    const change = (/** @type {typeof removeFrom} */ how, index = 0) => {
-      how(this.draft, name, index)
+    const change = (/** @type {typeof removeFrom} */ operation, index = 0) => {
+      operation(this.draft, name, index)
       this.edited()
     }
     const remove = (/** @type {number} */ index) => {
@@ -113,11 +113,11 @@ export class Fields {
     }
     // An item is folded, unless it is new or has the mistake.
     const item = (/** @type {Item} */ one, /** @type {number} */ index) => {
-      const place = `${name}[${index}]`
+      const path = `${name}[${index}]`
       const words = said(one.label ?? one.text ?? {})
-      const isWrong = this.wrong.startsWith(place)
-      return html`<details class=${isWrong ? 'wrong' : ''} data-place=${place} ${openWhen(isWrong)} ${openWhen(!words)}>
-        <summary><code>${place}</code> ${words.replace(/\[\[(\w+\|)?|\]\]/g, '')}</summary>
+      const isWrong = this.wrong.startsWith(path)
+      return html`<details class=${isWrong ? 'wrong' : ''} data-place=${path} ${openWhen(isWrong)} ${openWhen(!words)}>
+        <summary><code>${path}</code> ${words.replace(/\[\[(\w+\|)?|\]\]/g, '')}</summary>
         ${fields(one)}
         <button
           type="button"
@@ -140,12 +140,12 @@ export class Fields {
   }
 
   /**
-   * The text in the reader's language.
+   * A field that edits a text in the reader's language.
    * @param {any} owner
    * @param {string} name
    */
   #text(owner, name, rows = 1) {
-    const entered = (/** @type {Entered} */ { target: { value } }) => {
+    const onInput = (/** @type {Entered} */ { target: { value } }) => {
       const text = { ...owner[name], [lang()]: value }
       this.#set(owner, name, ['action', 'advice'].includes(name) && !said(text) ? undefined : text)
     }
@@ -155,7 +155,7 @@ export class Fields {
         rows=${rows}
         placeholder=${said(owner[name] ?? {})}
         .value=${live(owner[name]?.[lang()] ?? '')}
-        @input=${entered}
+        @input=${onInput}
       ></textarea>
     </label>`
   }
@@ -166,10 +166,10 @@ export class Fields {
    * @param {string} kind
    */
   #value(owner, name, kind) {
-    const entered = (/** @type {Entered} */ { target: { value } }) =>
+    const onChange = (/** @type {Entered} */ { target: { value } }) =>
       this.#set(owner, name, value.trim() ? valueOf(kind, value.trim()) : undefined)
     return html`<label
-      >${t(`editor.field.${name}`)}<input name=${name} .value=${typed(owner[name])} @change=${entered}
+      >${t(`editor.field.${name}`)}<input name=${name} .value=${typed(owner[name])} @change=${onChange}
     /></label>`
   }
 
@@ -194,7 +194,7 @@ export class Fields {
 
   /**
    * @param {{ layers?: Layer[] }} owner
-   * @param {Layer[]} shown those that need no switch
+   * @param {Layer[]} shown the layers that are always shown, and so need no switch
    */
   #layers(owner, shown = []) {
     const offered = LAYERS.filter((layer) => !shown.includes(layer))

@@ -28,8 +28,8 @@ class Editor extends Part {
   #draft = null
   /** @type {Error | null} */
   #error = null
-  /** The place of the draft's mistake. */
-  #wrong = ''
+  /** The path of the draft's field that has a mistake. */
+  #errorPath = ''
   #isBusy = false
 
   constructor() {
@@ -53,7 +53,7 @@ class Editor extends Part {
       >
         ${t(`editor.${name}`)}
       </button>`
-    const take = (/** @type {File} */ file) => this.#attempt(async () => this.#take(await textOf(file)))
+    const take = (/** @type {File} */ file) => this.#attempt(async () => this.#adopt(await textOf(file)))
     const edited = () => {
       if (this.#draft) this.#draft.version = versionOf(this.#draft)
       store('draft', JSON.stringify(this.#draft))
@@ -65,8 +65,8 @@ class Editor extends Part {
       </div>
       <div class="editor-actions">
         <div class="row">
-          ${action('try', () => this.#checked().then((address) => this.isConnected && navigate(address)))}
-          ${hasUrl ? action('link', () => this.#checked().then(copyLink)) : ''}
+          ${action('try', () => this.#validate().then((address) => this.isConnected && navigate(address)))}
+          ${hasUrl ? action('link', () => this.#validate().then(copyLink)) : ''}
           ${action('save', async () => save('lesson.json', this.#draft))}
           <span class="note" role="status"
             >${this.#isBusy ? t(this.session.engine.isBuilding ? 'lab.building' : 'editor.playing') : ''}</span
@@ -75,20 +75,20 @@ class Editor extends Part {
         ${errorNote(this.#error)}
       </div>
       ${dropZone({ label: t('editor.open'), name: 'lesson', accept: '.json', disabled: false, take })}
-      ${this.#draft ? new Fields(this.#draft, edited, this.#wrong).all() : ''}`
+      ${this.#draft ? new Fields(this.#draft, edited, this.#errorPath).all() : ''}`
   }
 
   /** @param {URLSearchParams} query */
   async #begin(query) {
     const link = query.get('lesson')
     const from = query.get('from')
-    const kept = stored('draft') ?? ''
-    // A reload must not begin again.
+    const storedDraft = stored('draft') ?? ''
+    // Take the query out of the address, so that a reload does not start over from that lesson.
     writeAddress('#/lessons/edit', false)
-    await this.#loadFor(kept)
-    this.#draft ??= isEditable(kept) ? upgraded(JSON.parse(kept)) : null
+    await this.#loadFor(storedDraft)
+    this.#draft ??= isEditable(storedDraft) ? upgraded(JSON.parse(storedDraft)) : null
     if (link || from || !this.#draft)
-      await this.#take(link ? unpacked(link) : inOneLanguage(await fetchLesson(from ?? EXAMPLE)), !link && !from)
+      await this.#adopt(link ? unpacked(link) : inOneLanguage(await fetchLesson(from ?? EXAMPLE)), !link && !from)
   }
 
   /**
@@ -103,33 +103,35 @@ class Editor extends Part {
    * Makes a lesson the draft. One with a mistake can be repaired here, if the fields can show it.
    * @param {string} text
    */
-  async #take(text, isExample = false) {
+  async #adopt(text, isExample = false) {
     await this.#loadFor(text)
-    // For any other text the engine says what is wrong.
+    // If the fields can't show the text, let the engine play it, which throws what is wrong.
     if (!isEditable(text)) await this.session.workingEngine().playLesson(text)
+
     const lesson = upgraded(JSON.parse(text))
-    const own = stored('draft')
+    const storedDraft = stored('draft')
     const question = {
       title: t('editor.replace'),
       text: t('editor.replace.text'),
       action: t('editor.replace'),
       danger: true,
     }
-    if (own && ![text, JSON.stringify(lesson)].includes(own) && !(await confirm(question))) return
-    // While the lesson is played, the fields must not go on editing the earlier draft.
+    if (storedDraft && ![text, JSON.stringify(lesson)].includes(storedDraft) && !(await confirm(question))) return
+
+    // Redraw at once, so that the fields don't keep editing the earlier draft while this one is being played.
     if (this.#draft) this.requestUpdate()
     this.#draft = lesson
-    if (own || !isExample) store('draft', JSON.stringify(lesson))
-    await this.#checked()
+    if (storedDraft || !isExample) store('draft', JSON.stringify(lesson))
+    await this.#validate()
   }
 
-  /** Plays the draft. Returns its address. */
-  async #checked() {
-    this.#wrong = ''
+  /** Plays the draft, and throws if it has a mistake. Returns its address. */
+  async #validate() {
+    this.#errorPath = ''
     try {
       await this.session.workingEngine().playLesson(JSON.stringify(this.#draft))
     } catch (error) {
-      this.#wrong = error.place ?? ''
+      this.#errorPath = error.place ?? ''
       throw error
     }
     return `#/lessons/own?lesson=${packed(this.#draft)}`
@@ -168,7 +170,7 @@ function copyLink(address) {
 }
 
 /**
- * The course's translations would be wrong after the first edit.
+ * Keeps only the reader's language of a lesson, because its translations would be wrong after the first edit.
  * @param {string} lesson its JSON
  */
 function inOneLanguage(lesson) {

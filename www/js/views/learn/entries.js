@@ -54,7 +54,7 @@ export async function loadEntries(lessons) {
 const textsOf = (catalogues, ...keys) => catalogues.flatMap((one) => keys.map((key) => String(one.default[key] ?? '')))
 
 /**
- * Without blanks and the marks of terms.
+ * The texts in all languages, without their placeholders and the marks of terms.
  * @param {(Record<string, string> | undefined)[]} texts
  */
 const unmarked = (...texts) =>
@@ -115,7 +115,7 @@ function lessonEntries(lessons, catalogues, terms) {
 }
 
 /**
- * A whole system runs on each broker.
+ * The entries of the presets. A whole system names no brokers, because it runs on each.
  * @param {Catalogue[]} catalogues
  * @returns {Entry[]}
  */

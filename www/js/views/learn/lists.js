@@ -1,4 +1,4 @@
-// Adds to and removes from the lists of a draft, and keeps what refers to their items right.
+// Adds items to the lists of a draft and removes them, and corrects the references to those items.
 import { SUBJECTS } from '../../lab/commands.js'
 import { NEWEST_VERSION } from '../../lab/lesson-format.js'
 
@@ -12,23 +12,23 @@ const NEW = {
 }
 
 /**
- * Each list with a value for each run.
+ * Finds each `byRun` list, which has a value for each run.
  * @param {any} part
  * @returns {unknown[][]}
  */
-const knobs = (part) =>
+const byRunListsIn = (part) =>
   part && typeof part === 'object'
     ? Array.isArray(part.byRun)
       ? [part.byRun]
-      : Object.values(part).flatMap(knobs)
+      : Object.values(part).flatMap(byRunListsIn)
     : []
 
 /**
- * The same with the settings of a comparison.
+ * All lists with a value for each run, including the settings of a comparison.
  * @param {import('../../lab/lesson-types.js').Lesson} draft
  */
 const listsByRun = (draft) => [
-  ...knobs(draft),
+  ...byRunListsIn(draft),
   ...(draft.comparison ?? []).flatMap(({ settings }) => (settings ? [settings] : [])),
 ]
 
@@ -44,18 +44,18 @@ export function addTo(draft, list) {
 /**
  * @param {import('../../lab/lesson-types.js').Lesson} draft
  * @param {List} list
- * @param {number} gone
+ * @param {number} removedIndex
  */
-export function removeFrom(draft, list, gone) {
-  draft[list]?.splice(gone, 1)
-  const moved = (index = 0) => Math.max(0, index < gone ? index : index - 1)
-  if (list === 'steps') for (const goal of draft.goals ?? []) goal.step = moved(goal.step)
-  if (list === 'answers') for (const run of draft.runs) run.answer = moved(run.answer)
+export function removeFrom(draft, list, removedIndex) {
+  draft[list]?.splice(removedIndex, 1)
+  const shifted = (index = 0) => Math.max(0, index < removedIndex ? index : index - 1)
+  if (list === 'steps') for (const goal of draft.goals ?? []) goal.step = shifted(goal.step)
+  if (list === 'answers') for (const run of draft.runs) run.answer = shifted(run.answer)
   if (list !== 'runs') return
-  for (const goal of draft.goals ?? []) goal.run = moved(goal.run)
-  for (const values of listsByRun(draft)) values.splice(gone, 1)
+  for (const goal of draft.goals ?? []) goal.run = shifted(goal.run)
+  for (const values of listsByRun(draft)) values.splice(removedIndex, 1)
   for (const command of draft.steps.flatMap((step) => step.commands ?? []))
-    if (Array.isArray(command.only)) command.only = command.only.filter((run) => run !== gone).map(moved)
+    if (Array.isArray(command.only)) command.only = command.only.filter((run) => run !== removedIndex).map(shifted)
 }
 
 /**

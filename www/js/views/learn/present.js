@@ -61,7 +61,8 @@ class Present extends View {
 customElements.define('tabmq-present', Present)
 
 /**
- * Of the page's options the link has only the language: the others name clusters of this browser.
+ * Shows a link with its QR code. The link keeps only the language of the page's options, because the others name
+ * clusters of this browser.
  * @param {string} hash
  */
 export async function shareLink(hash) {

@@ -28,7 +28,7 @@ const RESULTS_MAX = 10
 const RESULTS_MIN = 3
 /** The share of the best score that a further result needs. */
 const SCORE_MIN = 0.25
-/** A question of up to so many words names one thing. An entry that lacks one of them is about something else. */
+/** A question of up to this many words names one thing. An entry that lacks one of them is about something else. */
 const NAME_WORDS_MAX = 2
 /** The weight of two words that are neighbours in both the question and the text. */
 const PAIR = 0.5
@@ -38,10 +38,11 @@ const TITLE = 1.5
 const UNNAMED = 0.5
 /** The weight of a broker's name, unless the question compares it with another. */
 const ONE_BROKER = 0.3
-/** What is left of the score of an entry about another broker than the one asked for. */
+/** The weight of an entry about another broker than the one asked for. */
 const OTHER_BROKER = 0.5
 /**
- * What is left of the score of a term or a preset for each better one. Their short texts would crowd out the lessons.
+ * A term's or a preset's score is multiplied by this for each better one of its kind. Their short texts would otherwise
+ * crowd out the lessons.
  */
 const REPEATED_KIND = 0.6
 /** How many terms come first if a question consists of their names. */
@@ -61,24 +62,24 @@ export async function createSearch(lessons) {
     const named = names.find(question)
     const matches = rank(index.matches(question), named.terms)
     const good = matches.filter(({ score }, place) => place < RESULTS_MIN || score >= matches[0].score * SCORE_MIN)
-    const whole = good.filter(({ coverage }) => coverage === 1)
+    const fullMatches = good.filter(({ coverage }) => coverage === 1)
 
-    // Behind a definition, an entry that has only a part of the name is a namesake.
+    // If the question consists of terms' names, an entry with only a part of a name is about something else.
     if (named.isAll) {
-      const found = listed([...definitions(named, matches, entries), ...whole.map(({ entry }) => entry)])
+      const found = topResults([...definitions(named, matches, entries), ...fullMatches.map(({ entry }) => entry)])
       // "Transaction timeout" is one thing, which its two words don't explain.
-      const isCompound = named.count > 1 && !named.isComparison && !whole.length
+      const isCompound = named.count > 1 && !named.isComparison && !fullMatches.length
       return { found, unknown: [], isPartial: isCompound }
     }
 
     const unknown = index.unknownWords(question)
-    const isNamesake = spellingsOf(question).length <= NAME_WORDS_MAX && !whole.length
-    return { found: listed(good.map(({ entry }) => entry)), unknown, isPartial: unknown.length > 0 || isNamesake }
+    const isNamesake = spellingsOf(question).length <= NAME_WORDS_MAX && !fullMatches.length
+    return { found: topResults(good.map(({ entry }) => entry)), unknown, isPartial: unknown.length > 0 || isNamesake }
   }
 }
 
 /** @param {Entry[]} entries */
-const listed = (entries) => [...new Set(entries)].slice(0, RESULTS_MAX)
+const topResults = (entries) => [...new Set(entries)].slice(0, RESULTS_MAX)
 
 /** The search index of lessons, terms and presets. */
 class Index {
@@ -114,8 +115,8 @@ class Index {
     if (!last) return ''
 
     const isKnown = this.#words.includes(last) || termsOf(last).every((term) => this.#has(term))
-    const isWhole = question.endsWith('?') || (isKnown && !/[ㄱ-ㅣ]$/.test(question))
-    words.push((!isWhole && this.#words.find((word) => word.startsWith(last))) || last)
+    const isComplete = question.endsWith('?') || (isKnown && !/[ㄱ-ㅣ]$/.test(question))
+    words.push((!isComplete && this.#words.find((word) => word.startsWith(last))) || last)
     return words.map((word) => this.#respelled(word)).join(' ')
   }
 
@@ -124,13 +125,13 @@ class Index {
    * @returns {Match[]}
    */
   matches(question) {
-    const asked = termsOf(question)
-    const named = BROKERS.filter((broker) => asked.includes(broker))
+    const questionTerms = termsOf(question)
+    const named = BROKERS.filter((broker) => questionTerms.includes(broker))
     /** @type {Map<number, { score: number, terms: string[] }>} */
     const sums = new Map()
 
     // Term by term, because MiniSearch would multiply a score by the number of matches, which favours long texts.
-    for (const term of new Set(withPairs(asked))) {
+    for (const term of new Set(withPairs(questionTerms))) {
       const weight = term.includes('+') ? PAIR : named.join() === term ? ONE_BROKER : 1
       for (const { id, score } of this.#index.search(term)) {
         const sum = sums.get(id) ?? { score: 0, terms: [] }
@@ -141,14 +142,15 @@ class Index {
     return [...sums].map(([at, { score, terms }]) => {
       const entry = this.#entries[at]
       const isOther = isOfOtherBroker(entry, named)
-      const weight = (isOther ? OTHER_BROKER : 1) * (this.#titles[at].includes(asked.join()) ? TITLE : 1)
-      const covered = asked.filter((term) => (named.join() === term ? !isOther : terms.includes(term)))
-      return { entry, score: score * weight, coverage: covered.length / asked.length }
+      const weight = (isOther ? OTHER_BROKER : 1) * (this.#titles[at].includes(questionTerms.join()) ? TITLE : 1)
+      const covered = questionTerms.filter((term) => (named.join() === term ? !isOther : terms.includes(term)))
+      return { entry, score: score * weight, coverage: covered.length / questionTerms.length }
     })
   }
 
   /**
-   * A Korean word has a term for each pair of syllables, and is unknown if at least half of them are.
+   * The words that no text has. A Korean word has a term for each pair of syllables, and is unknown if at least half of
+   * these terms are.
    * @param {string} question
    */
   unknownWords(question) {
@@ -184,7 +186,7 @@ class Index {
 }
 
 /**
- * Adds each two neighbours in a fixed order, since Korean has the verb last.
+ * Adds a term for each pair of neighbours. A pair is sorted so that word order is ignored: Korean has the verb last.
  * @param {string[]} terms
  */
 const withPairs = (terms) => [...terms, ...terms.slice(1).map((term, index) => [terms[index], term].sort().join('+'))]

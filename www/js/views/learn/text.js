@@ -8,7 +8,7 @@ import { laneClass } from '../picture/names.js'
 /** @typedef {import('../../lab/lesson-types.js').Lesson} Lesson */
 
 /**
- * The class of a client's name, by the command that adds the client. Null: that of its queue.
+ * The CSS class of a client's name, by the command that adds the client. Null means the class of its queue.
  * @type {Record<string, string | null>}
  */
 const ROLES = {
@@ -21,7 +21,7 @@ const ROLES = {
 }
 const BROKERS_MAX = 9
 const PARTITIONS_MAX = 12
-/** Stands for a name while the terms are looked for. */
+/** Takes the place of each name while the terms are searched for. */
 const BLANK = '\uFFFC'
 
 const escaped = (/** @type {string} */ text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
@@ -55,6 +55,7 @@ export class Texts {
       this.#classes.set(name, kind)
       if (/^\p{L}+$/u.test(name)) this.#words.add(name)
     }
+
     for (const { topic, group, exchange, queue, destination } of commands) {
       for (const name of [topic, group, exchange]) add(name)
       for (const name of [queue, destination?.split('/')[2]]) add(name, colours.get(name))
@@ -64,6 +65,7 @@ export class Texts {
       this.#words.delete(client)
     }
     if (commands.some((command) => command.do === 'topic')) this.#addPlaces()
+
     const names = [...this.#classes.keys()].sort((a, b) => b.length - a.length).map(escaped)
     // The first branch skips the terms that the author has marked.
     this.#pattern = new RegExp(`\\[\\[.+?\\]\\]|(?<![\\w.-])(${names.join('|') || '(?!)'})(?![.-]?\\w)`, 'g')
@@ -103,18 +105,18 @@ export class Texts {
    */
   #withNames(text, split) {
     /** @type {string[]} */
-    const found = []
+    const names = []
     const isKorean = /[가-힣]/.test(text)
-    const rest = text.replaceAll(BLANK, '').replace(this.#pattern, (whole, name, at, all) => {
+    const rest = text.replaceAll(BLANK, '').replace(this.#pattern, (match, name, at, all) => {
       const isName = name && (!this.#words.has(name) || isKorean || /[“"‘]/.test(all[at - 1] ?? ''))
-      if (!isName) return whole
-      found.push(name)
+      if (!isName) return match
+      names.push(name)
       return BLANK
     })
     const marked = (name = '') => html`<b class="pic-name lesson-name ${this.#classes.get(name)}">${name}</b>`
     return split(rest).map((part) =>
       typeof part === 'string'
-        ? part.split(BLANK).map((words, index) => (index ? [marked(found.shift()), words] : words))
+        ? part.split(BLANK).map((words, index) => (index ? [marked(names.shift()), words] : words))
         : part,
     )
   }

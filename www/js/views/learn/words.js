@@ -17,7 +17,7 @@ const SMALL_WORDS = new Set(
   ),
 )
 
-/** Particles, and the endings of verbs and questions. Some consist of others, so without a limit it would backtrack. */
+/** Particles, and the endings of verbs and questions. Some consist of others, so a limit prevents long backtracking. */
 const ENDING = new RegExp(
   `(?:${`은 는 이 가 을 를 의 에 에서 에게 와 과 랑 도 만 로 으로 란 들 별 마다 부터 까지 보다 처럼 끼리 나 인 인데 일 면 으면 려면 으려면 고 게
   기 지 어 아 야 서 는데 죠 요 까 니다 습니다 입니다 예요 하 한 할 함 합 해 했 되 된 될 됩 돼 됐`.replace(
@@ -27,7 +27,7 @@ const ENDING = new RegExp(
 )
 
 /**
- * The stemmer would take a consumer for consuming.
+ * A word's stem. It keeps words like “consumer” whole, which the stemmer would confuse with “consuming”.
  * @param {string} word
  */
 const stemOf = (word) => /^(consum|produc|publish|receiv)er/.exec(word)?.[0] ?? stemmer(word)
@@ -50,10 +50,10 @@ const PHRASES = new RegExp(
 )
 
 /**
- * Splits names such as `linger.ms` and `CommitFailedException` too.
+ * Normalizes a text to lower case, and splits names in camel case such as `CommitFailedException`.
  * @param {string} text
  */
-const plain = (text) =>
+const normalized = (text) =>
   text
     .normalize('NFKC')
     .replace(/(?<=[a-z])(?=[A-Z][a-z])/g, ' ')
@@ -63,7 +63,7 @@ const plain = (text) =>
  * @param {string} text
  * @returns {string[]}
  */
-export const wordsOf = (text) => plain(text).match(/[a-z]+|\d+|[가-힣]+/g) ?? []
+export const wordsOf = (text) => normalized(text).match(/[a-z]+|\d+|[가-힣]+/g) ?? []
 
 /** The words that have synonyms, and those synonyms. */
 export const KNOWN_WORDS = wordsOf(Object.entries(synonyms).join())
@@ -71,7 +71,7 @@ export const KNOWN_WORDS = wordsOf(Object.entries(synonyms).join())
 /** @param {string} text */
 export function termsOf(text) {
   // The question "하나요" is not the number 하나.
-  const unified = plain(text)
+  const unified = normalized(text)
     .replaceAll('나요', '')
     .replace(PHRASES, (phrase) => ` ${MEANINGS.get(joined(phrase))} `)
   return wordsOf(unified).flatMap((word) => {
@@ -113,7 +113,7 @@ const VERB = /(?:[면고게어아야죠요까다며]|(?<!에)서|는데|[는은�
 const NOUN_IN_VERB = /^.{2,}?(?=[하한할함합해했되된될됩돼됐]|인가|인데|이에요|예요|입니)/
 
 /**
- * A word without its particle. Nothing for a Korean verb, which has so many forms that the texts lack most.
+ * A word without its particle. It is '' for a Korean verb, which has so many forms that the texts lack most.
  * @param {string} word
  */
 export function subjectOf(word) {

@@ -27,7 +27,7 @@ const edit = ({ broker, vhost }, service) => editService({ broker, vhost, servic
 export const addService = (services) => edit(services, {})
 
 /**
- * On Kafka, the sender itself moves its delayed messages on.
+ * Adds a warning about delayed messages to a text. On Kafka their sender forwards them, so they stop with it.
  * @type {(text: string, places: Node[]) => string}
  */
 function withDelayed(text, places) {
@@ -36,7 +36,7 @@ function withDelayed(text, places) {
 }
 
 /**
- * False if the user declines.
+ * Removes all services after a confirmation. Returns false if the user declines.
  * @param {Services} services
  * @param {import('./graph.js').Graph} graph
  */
@@ -100,23 +100,25 @@ export async function connect(services, graph, from, to) {
       const text = t('map.sourceText')
       if (!(await confirm({ title, text, action: t('map.connect') }))) return false
     }
+
     const service = { ...own, [list]: [...own[list], place] }
-    // The form asks for the key.
+    // An exchange needs a routing key, so open the service's form, which asks for it.
     if (place.kind === 'exchange') return edit(services, service)
     let isPut = false
     await attempt(t('map.connect'), async () => (isPut = await services.put(service)))
     return isPut
   }
+
   if (to && to.kind !== 'service') return add(from, 'outputs', { kind: to.kind, name: to.name })
   const place = outletOf(services, graph, from)
   if (to) return (await add(to, 'inputs', place)) && add(from, 'outputs', place)
-  const made = await edit(services, { name: services.freeName('worker'), inputs: [place] })
+  const created = await edit(services, { name: services.freeName('worker'), inputs: [place] })
   // The user may have renamed the place between them.
-  return made?.inputs[0] && add(from, 'outputs', made.inputs[0])
+  return created?.inputs[0] && add(from, 'outputs', created.inputs[0])
 }
 
 /**
- * Does without a pointer what dragging does.
+ * A form that connects nodes, as the keyboard's alternative to dragging.
  * @param {Node} from
  * @param {Node[]} nodes
  * @param {(to: string) => void} chosen '' for a new service
@@ -139,12 +141,12 @@ export function connector(from, nodes, chosen) {
 /**
  * @param {Services} services
  * @param {Node} node
- * @param {Service} own
+ * @param {Service} service
  */
-export function controls(services, node, own) {
-  const { name, instances } = own
+export function controls(services, node, service) {
+  const { name, instances } = service
   /**
-   * A disabled button would lose the focus.
+   * A button that uses `aria-disabled`, because a really disabled one would lose the focus.
    * @param {string} action
    * @param {() => unknown} run
    * @param {boolean} [isOff]
@@ -171,12 +173,12 @@ export function controls(services, node, own) {
     if (await confirm({ ...question, danger: true })) await call('remove')()
   }
   return html`<div>
-      ${button('start', call('start'), node.status?.instances.every(isActive) ?? own.running)}
+      ${button('start', call('start'), node.status?.instances.every(isActive) ?? service.running)}
       ${button('stop', call('stop'), isDown(node))} ${button('crash', call('crash'), isDown(node))}
     </div>
     <div>
       <span>${t('map.instances')}</span> ${button('fewer', scale(-1), instances === 1, '−')}
       <output>${instances}</output> ${button('more', scale(1), instances === INSTANCES_MAX, '+')}
     </div>
-    <div>${button('edit', () => edit(services, own))} ${button('remove', remove)}</div>`
+    <div>${button('edit', () => edit(services, service))} ${button('remove', remove)}</div>`
 }

@@ -18,10 +18,10 @@ import { countOf, linesOf, nameOf, perSecond } from './words.js'
  * @property {boolean} canBuild
  */
 
-/** With more lines, their dots stand still, because each step repaints the map. */
+/** With more lines than this, their dots stand still, because each step of the animation repaints the map. */
 const MOVING_MAX = 16
 const DOTS_MAX = 4
-/** Half of the bar is so many messages, or those of so many seconds if that is more. */
+/** A backlog's gauge is half full at this many messages, or at this many seconds of traffic if that is more. */
 const HALF_BACKLOG = 25
 const HALF_SECONDS = 10
 const CELLS = 12
@@ -31,10 +31,10 @@ const NUMBERS_MAX = 4
 const em = (length) => `${length.toFixed(2)}em`
 
 /**
- * The numbers of the followed message's steps. Of many, only the current or the first one.
+ * Draws the numbers of the followed message's steps. With more than `max`, it draws only the current or the first one.
  * @param {Node | Edge} part
  */
-function numbers({ steps = [], lit = 0 }, max = NUMBERS_MAX) {
+function stepNumbers({ steps = [], lit = 0 }, max = NUMBERS_MAX) {
   const shown = steps.length > max ? [steps.includes(lit) ? lit : steps[0]] : steps
   if (!shown.length) return ''
   return html`<span class="map-numbers" aria-hidden="true"
@@ -49,7 +49,7 @@ function numbers({ steps = [], lit = 0 }, max = NUMBERS_MAX) {
  * @param {Context} context
  */
 export function drawing(nodes, edges, { width, height, scale, isDown, boxes, lines }, context) {
-  // The Tab key follows the messages.
+  // Order the cards along the flow of messages, so that the Tab key follows it.
   const order = (/** @type {Node} */ { id }) => {
     const { x = 0, y = 0 } = boxes.get(id) ?? {}
     return isDown ? y * width + x : x * height + y
@@ -78,10 +78,10 @@ export function drawing(nodes, edges, { width, height, scale, isDown, boxes, lin
 function label(edge, { x, y } = { x: 0, y: 0 }) {
   const text = edge.keys.join(', ')
   if (!text && !edge.steps) return ''
-  // An arrow that leads back runs close beside it.
+  // Show only one number if the arrow back has numbers too, because the two arrows run close together.
   const max = edge.to.outs.some(({ to, steps }) => to === edge.from && steps) ? 1 : NUMBERS_MAX
   return html`<span class="map-label" ${css({ left: em(x), top: em(y) })}
-    >${numbers(edge, max)}${text && html`<span class="map-key" title=${text}><code>${text}</code></span>`}</span
+    >${stepNumbers(edge, max)}${text && html`<span class="map-key" title=${text}><code>${text}</code></span>`}</span
   >`
 }
 
@@ -120,7 +120,7 @@ export const cards = (nodes, context, boxes) =>
 function card(node, context, box) {
   const { id, kind, own, ins, outs, losses, isOnRoute, endsRoute, lit, delayMs } = node
   const isBehind = isUnread(node) || [...ins, ...outs.filter(({ queue }) => !queue)].some((edge) => edge.isBehind)
-  const connect = t('map.connectFrom', { name: nameOf(node) })
+  const connectLabel = t('map.connectFrom', { name: nameOf(node) })
   return html`<li
     class="map-card map-${kind} ${isBehind ? 'behind' : ''} ${losses.length ? 'loses' : ''} ${context.picked === id ? 'picked' : ''}"
     data-node=${id}
@@ -130,8 +130,8 @@ function card(node, context, box) {
     data-state=${stateOf(node) || nothing}
     ${css(box ? { left: em(box.x - box.width / 2), top: em(box.y - box.height / 2), width: em(box.width), height: em(box.height), '--name-max': em(nameSizeMax(nameOf(node), box.width)) } : {})}
   >
-    ${kind === 'service' ? service(node, context) : place(node, context)}
-    ${sidesOf(node).map((edge) => side(edge, context))} ${linesOf(node).map(furtherLine)} ${numbers(node)}
+    ${kind === 'service' ? serviceFace(node, context) : placeFace(node, context)}
+    ${sidesOf(node).map((edge) => side(edge, context))} ${linesOf(node).map(furtherLine)} ${stepNumbers(node)}
     ${
       outs.length
         ? html`<span class="hidden"
@@ -149,8 +149,8 @@ function card(node, context, box) {
         ? html`<button
             type="button"
             class="map-handle"
-            title=${connect}
-            aria-label=${connect}
+            title=${connectLabel}
+            aria-label=${connectLabel}
             @click=${() => context.pick(node, 'connect')}
           ></button>`
         : ''
@@ -159,7 +159,7 @@ function card(node, context, box) {
 }
 
 /**
- * '' if it is not known.
+ * A node's state, or '' if it is not known.
  * @param {Node} node
  */
 function stateOf(node) {
@@ -175,7 +175,7 @@ const title = (node) =>
  * @param {Node} node
  * @param {Context} context
  */
-function service(node, { pick, picked }) {
+function serviceFace(node, { pick, picked }) {
   const { own, status, clients = 0 } = node
   const states =
     status?.instances.map(({ state }) => state) ?? Array(own?.instances ?? clients).fill(own ? '' : 'running')
@@ -183,7 +183,7 @@ function service(node, { pick, picked }) {
   const label = t('map.running', { running, count: states.length })
   const dot = (/** @type {string} */ state) => html`<i data-instance=${state}></i>`
   const state = stateOf(node)
-  const handler = t('map.hasHandler')
+  const handlerLabel = t('map.hasHandler')
   const face = html`${title(node)}
     <span class="map-facts">
       ${
@@ -193,7 +193,7 @@ function service(node, { pick, picked }) {
             </span>`
           : ''
       }
-      ${own?.handler ? html`<code class="map-braces" role="img" aria-label=${handler} title=${handler}>{ }</code>` : ''}
+      ${own?.handler ? html`<code class="map-braces" role="img" aria-label=${handlerLabel} title=${handlerLabel}>{ }</code>` : ''}
       <span data-rate>${state && state !== 'running' ? t(`map.state.${state}`) : perSecond(node.rate)}</span>
     </span>`
   if (!own && !status) return html`<div class="map-face">${face}</div>`
@@ -211,7 +211,7 @@ function service(node, { pick, picked }) {
  * @param {Node} node
  * @param {Context} context
  */
-function place(node, { pick, picked }) {
+function placeFace(node, { pick, picked }) {
   const { kind, type, backlog, stored, rate, delayMs } = node
   const figure = backlog
     ? html`${t(holdsResults(node) ? 'map.stored' : 'map.waiting')}<b
@@ -269,6 +269,6 @@ function side(edge, { hrefOf }) {
     title=${to.name}
     draggable="false"
   >
-    <span>${isShared ? to.name : t(`map.side.${side}`)}</span><b>${countOf(backlog)}</b>${numbers(edge)}
+    <span>${isShared ? to.name : t(`map.side.${side}`)}</span><b>${countOf(backlog)}</b>${stepNumbers(edge)}
   </a>`
 }

@@ -13,7 +13,7 @@ import { sum } from './graph.js'
  * The delays, in ms, that a service's handler has used for an output since it was loaded.
  * @type {(node: Node, place: Place) => number[]}
  */
-function usedFor({ own, status }, place) {
+function delaysUsedFor({ own, status }, place) {
   const aliases = own?.outputs.filter((one) => isSamePlace(one, place)).map(aliasOf)
   return (status?.delays ?? []).flatMap(({ output, ms }) => (aliases?.includes(output) ? ms : []))
 }
@@ -27,16 +27,16 @@ function sentTo({ own, status }, place, ms) {
 }
 
 /**
- * Those that were seen to use a delay, or else the only one that can.
+ * The writers that were seen to use a delay, or the only one that has a handler.
  * @type {(writers: Node[], delay: { output: Place, ms: number }) => Node[]}
  */
 function sendersOf(writers, { output, ms }) {
   const handlers = writers.filter(({ own }) => own?.handler)
-  return handlers.length === 1 ? handlers : handlers.filter((node) => usedFor(node, output).includes(ms))
+  return handlers.length === 1 ? handlers : handlers.filter((node) => delaysUsedFor(node, output).includes(ms))
 }
 
 /**
- * Leads each waiting place from its senders to its output.
+ * Connects each place in which delayed messages wait to its senders and to its output.
  * @type {(graph: Graph, broker: Broker) => void}
  */
 export function addWaitingPlaces(graph, broker) {
@@ -49,15 +49,15 @@ export function addWaitingPlaces(graph, broker) {
     // An exchange of the same name keeps the routing key.
     const entrance = graph.nodes.get(`exchange:${place.name}`) ?? place
     for (const sender of sendersOf(writers, delay)) {
-      const [later, now] = [entrance, graph.node(delay.output)].map((to) => graph.edge(sender, to))
+      const [delayedEdge, directEdge] = [entrance, graph.node(delay.output)].map((to) => graph.edge(sender, to))
       const delayed = sentTo(sender, delay.output, delay.ms)
-      if (delayed) later.totals.set('own', delayed)
-      // Its count for the output includes the messages that wait.
+      if (delayed) delayedEdge.totals.set('own', delayed)
+      // The service's total for the output includes the delayed messages, so count only those sent at once.
       const atOnce = sentTo(sender, delay.output, 0)
-      now.totals = new Map([['own', atOnce]])
-      now.isUnused ||= !atOnce && usedFor(sender, delay.output).includes(delay.ms)
+      directEdge.totals = new Map([['own', atOnce]])
+      directEdge.isUnused ||= !atOnce && delaysUsedFor(sender, delay.output).includes(delay.ms)
     }
-    place.isUnused = writers.every((node) => node.status && !usedFor(node, delay.output).includes(delay.ms))
+    place.isUnused = writers.every((node) => node.status && !delaysUsedFor(node, delay.output).includes(delay.ms))
     entrance.delayMs = place.delayMs = delay.ms
     graph.edge(place, graph.node(delay.output), t(`map.delay.label.${broker}`, { time: duration(delay.ms) }))
   }
@@ -78,14 +78,14 @@ export function cutUnused(graph) {
 }
 
 /**
- * ActiveMQ has no such places, and counts all its scheduled messages together.
+ * Labels ActiveMQ's delays. It has no waiting places, and counts all its scheduled messages together.
  * @type {(graph: Graph, count: number) => void}
  */
 export function addScheduled(graph, count) {
   const senders = [...graph.nodes.values()].filter(({ own, status }) => status?.delays.length || isScheduling(own))
   for (const node of senders) {
     for (const place of node.own?.outputs ?? []) {
-      const all = usedFor(node, place)
+      const all = delaysUsedFor(node, place)
       const range = all.length > 1 ? [Math.min(...all), Math.max(...all)] : all
       const time = range.map(duration).join('–')
       const label = sentTo(node, place, 0) ? 'map.delay.label.some' : 'map.delay.label.activemq'

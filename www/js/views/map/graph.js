@@ -6,10 +6,10 @@ import { deadLettersOf, isActive, retryQueueOf } from '../../services/model.js'
  * @typedef {import('./types.js').Edge} Edge
  */
 
-/** The usual names that apps give to such places. */
+/** The names that apps usually give to their dead-letter and retry topics or queues. */
 const DEAD = /(^|[._-])(dl[qt]|dead([._-]?letters?)?)$/i
 const RETRY = /[._-]retry([._-]\d+\w*)?$/i
-/** A reader is behind from so many messages on, if they are more than it gets through between two commits. */
+/** A reader is behind if its backlog is at least this, and at least what it processes between two commits. */
 const BEHIND_MIN = 8
 const OWN_COMMIT_SECONDS = 3
 const COMMIT_SECONDS = 7
@@ -45,10 +45,10 @@ export const holdsResults = ({ ins, outs }) =>
 export const routesByKey = ({ kind, type }) => kind === 'exchange' && type !== 'fanout'
 
 /**
- * True for a queue that is named after its only reader, and that one exchange or topic fills.
+ * True for a queue that is named after its only reader, and is filled by a single exchange or topic.
  * @param {Node} node
  */
-function isOfSubscriber({ kind, name, type, ins, outs }) {
+function isSubscriberQueue({ kind, name, type, ins, outs }) {
   if (kind !== 'queue' || type || ins.length !== 1 || outs.length !== 1 || ins[0].side) return false
   const { from } = ins[0]
   const { to } = outs[0]
@@ -81,7 +81,7 @@ export class Graph {
   #owners = new Map()
 
   /**
-   * Finds or adds it.
+   * Returns the node of this kind and name, and adds it if it is missing.
    * @param {Pick<Node, 'kind' | 'name'>} named
    */
   node({ kind, name }) {
@@ -92,7 +92,7 @@ export class Graph {
   }
 
   /**
-   * Finds or adds it.
+   * Returns the edge between two nodes, and adds it if it is missing.
    * @param {Node} from
    * @param {Node} to
    * @param {string} [key]
@@ -126,27 +126,30 @@ export class Graph {
 
   /** @param {import('../../services/types.js').Services} services */
   addServices(services) {
-    for (const own of services.list()) {
-      const status = services.isElsewhere ? undefined : services.status(own.name)
-      const node = Object.assign(this.node({ kind: 'service', name: own.name }), { own, status })
-      for (const { name } of [own, ...(services.status(own.name)?.instances ?? [])]) this.#owners.set(name, node)
-      const dead = deadLettersOf(services.broker, own)
-      own.inputs.forEach((place, at) => {
+    for (const service of services.list()) {
+      const status = services.isElsewhere ? undefined : services.status(service.name)
+      const node = Object.assign(this.node({ kind: 'service', name: service.name }), { own: service, status })
+      for (const { name } of [service, ...(services.status(service.name)?.instances ?? [])])
+        this.#owners.set(name, node)
+
+      const deadLetters = deadLettersOf(services.broker, service)
+      service.inputs.forEach((place, at) => {
         const { totals } = this.edge(this.node(place), node, place.routingKey)
         if (status?.inputs[at]) totals.set(`own ${at}`, status.inputs[at].total)
-        const retry = retryQueueOf(services.broker, own, place)
+        const retry = retryQueueOf(services.broker, service, place)
         if (retry) this.edge(node, this.node(retry)).side = 'retry'
       })
-      own.outputs.forEach((place, at) => {
+      service.outputs.forEach((place, at) => {
         const { totals } = this.edge(node, this.node(place))
         if (status?.outputs[at]) totals.set(`own ${at}`, status.outputs[at].total)
       })
-      if (dead) this.edge(node, this.node(dead)).side = 'dead'
+
+      if (deadLetters) this.edge(node, this.node(deadLetters)).side = 'dead'
     }
   }
 
   /**
-   * Notes what the broker has seen a client write.
+   * Records how many messages the broker has seen a client write to a place.
    * @param {Node} node
    * @param {Node} place
    * @param {string} part
@@ -160,39 +163,43 @@ export class Graph {
   }
 
   /**
-   * Notes messages that were lost at a node.
+   * Records messages that were lost at a node.
    * @param {Node} node
    * @param {import('./types.js').Loss} loss
    */
   lose(node, loss) {
-    const known = node.losses.find(({ reason }) => reason === loss.reason)
-    if (known) Object.assign(known, { count: known.count + loss.count, isPartial: known.isPartial || loss.isPartial })
+    const existing = node.losses.find(({ reason }) => reason === loss.reason)
+    if (existing)
+      Object.assign(existing, { count: existing.count + loss.count, isPartial: existing.isPartial || loss.isPartial })
     else if (loss.count) node.losses.push({ ...loss })
   }
 
   /**
-   * Adds the balance's losses, as far as the broker has not reported them. Each report explains one loss.
+   * Adds the losses that the services' message balance has found, except those that the broker has already reported.
+   * Each message in a broker's report accounts for at most one lost message.
    * @param {import('../../services/types.js').Services} services
    */
   addLosses(services) {
     const reports = [...this.nodes.values()].flatMap((node) =>
       node.losses.map(({ reason, count, isPartial }) => ({ node, reason, left: isPartial ? Infinity : count })),
     )
-    // The broker counts every unroutable message.
+
+    // Skip unroutable messages, because the broker's own count of them is complete.
     const losses = services.losses().filter(({ cause }) => cause !== 'unroutable')
-    // Only a service is sure of its cause, so its losses take their reports first.
+    // Only a loss that a service saw has a certain cause, so those are matched against the reports first.
     for (const { service, place, cause, count } of losses.sort((a, b) => Number(!a.service) - Number(!b.service))) {
       const node = this.nodes.get(`${place?.kind}:${place?.name}`) ?? this.nodes.get(`service:${service}`)
       if (!node) continue
-      let rest = count
+
+      let unexplained = count
       for (const report of reports) {
         const isHere =
           report.node === node || (report.reason === 'deleted' && node.outs.some(({ to }) => to === report.node))
-        const explained = isHere && (!service || report.reason === cause) ? Math.min(rest, report.left) : 0
+        const explained = isHere && (!service || report.reason === cause) ? Math.min(unexplained, report.left) : 0
         report.left -= explained
-        rest -= explained
+        unexplained -= explained
       }
-      this.lose(node, { reason: service ? cause : 'removed', count: rest, isPartial: false })
+      this.lose(node, { reason: service ? cause : 'removed', count: unexplained, isPartial: false })
     }
   }
 
@@ -204,6 +211,7 @@ export class Graph {
   measure(rates, at) {
     const nodes = [...this.nodes.values()]
     const edges = [...this.edges.values()]
+
     /** @type {Map<string, number>} */
     const counts = new Map()
     for (const { id, totals = [] } of [...nodes, ...edges])
@@ -211,13 +219,15 @@ export class Graph {
     for (const { id, backlog } of edges) if (backlog && !backlog.isPartial) counts.set(id, -backlog.count)
     for (const { id, losses } of nodes) for (const { reason, count } of losses) counts.set(`${reason} ${id}`, count)
     rates.take(at, counts)
+
     for (const { id, losses } of nodes)
       for (const loss of losses) loss.isRising = Boolean(rates.of([`${loss.reason} ${id}`]))
     for (const one of [...nodes, ...edges])
       if (one.totals?.size) one.rate = rates.of([...one.totals.keys()].map((part) => `${part} ${one.id}`))
+
     for (const node of nodes) {
       if (!node.totals) node.rate = rateOf(node.kind === 'service' && !node.ins.length ? node.outs : node.ins)
-      // Nobody counts the messages of a binding.
+      // The broker has no count for a binding, so a node's only incoming edge gets the node's rate.
       if (node.ins.length === 1) node.ins[0].rate ??= node.rate
       const backlogs = node.outs.flatMap(({ backlog }) => backlog ?? [])
       if (backlogs.length)
@@ -226,6 +236,7 @@ export class Graph {
           isPartial: backlogs.some(({ isPartial }) => isPartial),
         }
     }
+
     for (const edge of edges) {
       const { from, to, backlog } = edge
       // Until the first rates, every busy reader would seem to be behind.
@@ -247,20 +258,25 @@ export class Graph {
       const { ins, outs, kind, folded } = node
       const isSide = kind !== 'exchange' && !folded.length && ins.length > 0 && ins.every(({ side }) => side)
       if (!isSide || !outs.every(({ side, to }) => side || ins.some(({ from }) => from === to))) continue
+
       node.isShared = ins.length > 1
-      const counted = ins.reduce((sum, { from }) => sum + (from.own ? (from.status?.counts.deadLettered ?? 0) : 0), 0)
-      const all = node.backlog?.count ?? 0
+      const deadLetteredTotal = ins.reduce(
+        (sum, { from }) => sum + (from.own ? (from.status?.counts.deadLettered ?? 0) : 0),
+        0,
+      )
+      const depth = node.backlog?.count ?? 0
       for (const edge of ins) {
         edge.from.folded.push(edge)
-        // ActiveMQ's also has the dead letters of services that are gone, and those from before a reload.
-        const own = edge.from.own && edge.side === 'dead' ? edge.from.status?.counts.deadLettered : undefined
-        if (own !== undefined && node.name === 'ActiveMQ.DLQ')
-          edge.own = { count: Math.min(own, all), isPartial: counted < all }
+        // ActiveMQ's shared queue also has the dead letters of removed services, and those from before a reload.
+        const deadLettered = edge.from.own && edge.side === 'dead' ? edge.from.status?.counts.deadLettered : undefined
+        if (deadLettered !== undefined && node.name === 'ActiveMQ.DLQ')
+          edge.own = { count: Math.min(deadLettered, depth), isPartial: deadLetteredTotal < depth }
       }
       this.#absorb(node, ins[0].from)
     }
+
     for (const queue of this.nodes.values()) {
-      if (!isOfSubscriber(queue)) continue
+      if (!isSubscriberQueue(queue)) continue
       const [bound] = queue.ins
       const [read] = queue.outs
       const edge = this.edge(bound.from, read.to)
@@ -289,10 +305,10 @@ export class Graph {
   }
 
   /**
-   * What is drawn: the nodes that match the filter with their neighbours, as far as there is room. `spare` has no
-   * edges, and is the first of `loose` such nodes.
+   * Selects what to draw: the nodes that match the filter and their neighbours, as far as there is room. `loose` is
+   * the number of matching nodes without edges, and `spare` holds the first few of them.
    * @param {string} filter
-   * @param {{ has: (id: string) => boolean }} drawn the edges that stay, so that the map keeps still
+   * @param {{ has: (id: string) => boolean }} drawn the edges of the last drawing, preferred so that the map is stable
    */
   select(filter, drawn) {
     const wanted = filter.trim().toLowerCase()
@@ -307,24 +323,28 @@ export class Graph {
       (rate ? 2 : 0) +
       (drawn.has(id) ? 1 : 0)
     const matching = [...this.edges.values()].filter(({ from, to }) => matches(from) || matches(to))
-    // A map that can't be whole may as well be small.
-    const room = new Set(matching.flatMap(({ from, to }) => [from, to])).size > NODES_MAX ? NODES_MAX / 4 : NODES_MAX
+
+    // If the map has to be cut anyway, cut it to a size that is easy to read.
+    const nodeLimit =
+      new Set(matching.flatMap(({ from, to }) => [from, to])).size > NODES_MAX ? NODES_MAX / 4 : NODES_MAX
     /** @type {Set<Node>} */
     const nodes = new Set()
     /** @type {Edge[]} */
     const edges = []
-    const isMatching = new Set(matching.sort((a, b) => weight(b) - weight(a)))
-    // A place comes with a writer.
+    const matchingEdges = new Set(matching.sort((a, b) => weight(b) - weight(a)))
+    // Follow each edge with one that leads into its source, so that a place is drawn with one of its writers.
     for (const edge of new Set(matching.flatMap((one) => [one, ...one.from.ins.slice(0, 1)]))) {
       const added = [edge.from, edge.to].filter((node) => !nodes.has(node))
-      if (!isMatching.has(edge) || nodes.size + added.length > room || edges.length === EDGES_MAX) continue
+      if (!matchingEdges.has(edge) || nodes.size + added.length > nodeLimit || edges.length === EDGES_MAX) continue
       for (const node of added) nodes.add(node)
       edges.push(edge)
     }
+
     const loose = [...this.nodes.values()].filter((node) => !node.ins.length && !node.outs.length && matches(node))
     const isBusy = (/** @type {Node} */ { backlog, rate, losses }) =>
       Number(Boolean(backlog?.count || rate || losses.length))
     const spare = loose.sort((a, b) => isBusy(b) - isBusy(a)).slice(0, SPARE_MAX)
+
     /** @type {(a: { id: string }, b: { id: string }) => number} */
     const byId = (a, b) => (a.id < b.id ? -1 : 1)
     const isCut = edges.length < matching.length

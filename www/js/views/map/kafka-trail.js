@@ -22,7 +22,7 @@ const headerOf = ({ headers }, wanted) => loosely(headersOf(headers).find(([name
  * The id of the record that a dead letter was made of.
  * @type {(record: Item) => string}
  */
-const diedAt = (record) =>
+const originIdOf = (record) =>
   ['topic', 'partition', 'offset'].map((name) => headerOf(record, `__dlq.errors.${name}`)).join(' ')
 
 /** The path of one trace through Kafka's topics. */
@@ -71,13 +71,13 @@ export class KafkaTrail {
       const key = (record.key && keyPreview(record.key)) ?? ''
       const text = preview(record.value) ?? ''
       const message = { at: timestamp, traceparent, key, text, ref: { topic, partition, offset } }
-      const waited = records.find(
+      const delayRecord = records.find(
         (one) => one.traceparent === traceparent && delayOf('kafka', one.topic)?.output.name === topic,
       )
       /** @type {Hop[]} */
       const hops = [
-        waited
-          ? { ...message, id, kind: 'due', from: graph.nodes.get(`topic:${waited.topic}`), to: place, by: sender }
+        delayRecord
+          ? { ...message, id, kind: 'due', from: graph.nodes.get(`topic:${delayRecord.topic}`), to: place, by: sender }
           : { ...message, id, kind: 'sent', from: sender, to: place },
       ]
       if (place.delayMs) return hops
@@ -85,14 +85,14 @@ export class KafkaTrail {
       const committers = record.groups.flatMap((group) => cards.ofGroup(group) ?? [])
       for (const to of new Set([...receivers, ...committers])) {
         const later = records.slice(index + 1).filter((one) => one.sender === to)
-        const dead = later.find((one) => diedAt(one) === id)
+        const deadLetter = later.find((one) => originIdOf(one) === id)
         hops.push({
           ...message,
           id: `${id} ${to.id}`,
           kind: receivers.includes(to) ? 'got' : 'committed',
           from: place,
           to,
-          failedAttempts: dead && (Number(headerOf(dead, '__dlq.errors.delivery.count')) || 1),
+          failedAttempts: deadLetter && (Number(headerOf(deadLetter, '__dlq.errors.delivery.count')) || 1),
         })
       }
       return hops

@@ -17,11 +17,11 @@ import { KafkaTrail } from './kafka-trail.js'
  * @typedef {import('./types.js').Node} Node
  */
 
-/** Unrelated clients share these ids, so a producer with one says nothing about a group. */
+/** Client ids that unrelated clients share by default. They don't tell which group a producer belongs to. */
 const DEFAULT_ID = /^(|kafkajs|rdkafka|sarama|kgo|tabmq|page|(aiokafka|kafka-python)-[\d.]+)$/
-/** Of the forms in which the user types a message. */
+/** The client id of the forms in which the user types a message. */
 const FORM_ID = 'page'
-/** The brokers remember every producer, so the playground drops one that has been quiet for so long, in ms. */
+/** The brokers remember every producer, so the playground drops one that has been quiet for this long, in ms. */
 const QUIET_MS = 10_000
 
 /** Builds the map's graph for Kafka. */
@@ -72,43 +72,50 @@ export class KafkaGraphBuilder {
   }
 
   /**
-   * Returns the hops of the followed message.
+   * Adds Kafka's topics, groups and producers to the graph. Returns the hops of the followed message.
    * @param {Graph} graph
    * @param {import('./types.js').Trail} [trail]
    */
   addTo(graph, trail) {
     this.#markers.turn()
     const { sources, model } = app.store
-    const own = [...graph.nodes.values()].filter((node) => node.own?.inputs.length)
+    const pageConsumers = [...graph.nodes.values()].filter((node) => node.own?.inputs.length)
     const service = (/** @type {string} */ name) => graph.node({ kind: 'service', name })
+
     /**
      * The topics of each group.
      * @type {Map<string, Set<string>>}
      */
-    const read = new Map()
-    for (const group of model.groups.keys()) read.set(group, new Set(lagOf(group).places.map(({ topic }) => topic)))
+    const topicsByGroup = new Map()
+    for (const group of model.groups.keys())
+      topicsByGroup.set(group, new Set(lagOf(group).places.map(({ topic }) => topic)))
+
     /**
      * The group of each client id; '' if it is in several.
      * @type {Map<string, string>}
      */
-    const joined = new Map()
+    const groupByClient = new Map()
     for (const [group, { members }] of model.groups)
-      for (const { clientId } of members) joined.set(clientId, (joined.get(clientId) ?? group) === group ? group : '')
+      for (const { clientId } of members)
+        groupByClient.set(clientId, (groupByClient.get(clientId) ?? group) === group ? group : '')
     this.silence = null
+
     /**
-     * Those of now, or else those that it has left.
+     * A client's current group, or else the groups that it has left.
      * @param {string} clientId
      */
     const groupsOf = (clientId) => {
-      const group = joined.get(clientId)
+      const group = groupByClient.get(clientId)
       return group ? [group] : pastGroupsOf(clientId)
     }
+
     /**
      * The client id of each group that is drawn on one card with others.
      * @type {Map<string, string>}
      */
-    const merged = new Map()
-    const cardOfGroup = (/** @type {string} */ group) => graph.nodes.get(`service:${merged.get(group) ?? group}`)
+    const mergedInto = new Map()
+    const cardOfGroup = (/** @type {string} */ group) => graph.nodes.get(`service:${mergedInto.get(group) ?? group}`)
+
     /**
      * The card of a client that is known to belong to a service or a group.
      * @param {string} clientId
@@ -124,7 +131,7 @@ export class KafkaGraphBuilder {
      * The topics of each client id.
      * @type {Map<string, Set<string>>}
      */
-    const fetched = new Map()
+    const topicsByClient = new Map()
     for (const name of app.store.userTopics()) {
       const topic = graph.node({ kind: 'topic', name })
       const partitions = sources.partitions(name)
@@ -135,11 +142,11 @@ export class KafkaGraphBuilder {
         const ids = [...partition.readers.keys()]
         // Before its first commit, only its fetches tell what a group reads.
         for (const id of ids) {
-          read.get(joined.get(id) ?? '')?.add(name)
-          fetched.set(id, (fetched.get(id) ?? new Set()).add(name))
+          topicsByGroup.get(groupByClient.get(id) ?? '')?.add(name)
+          topicsByClient.set(id, (topicsByClient.get(id) ?? new Set()).add(name))
         }
         // In the playground, a reader without a group is a service that has just been removed.
-        if (app.isPlayground || ids.every((id) => joined.has(id))) return
+        if (app.isPlayground || ids.every((id) => groupByClient.has(id))) return
         for (const { name: reader, group, position } of readersOf(name, index, partition)) {
           if (group || position === null || graph.ownerOf(reader)) continue
           const edge = graph.edge(topic, service(reader))
@@ -158,20 +165,21 @@ export class KafkaGraphBuilder {
       topic.outs.find(({ to }) => to.kind === 'topic')?.totals.set('due', moved)
     }
 
+    // Draw the groups of one client id on one card, if they look like the inputs of a single service.
     const writers = producers()
     for (const id of new Set(writers.map(({ clientId }) => clientId).sort())) {
       const groups = graph.ownerOf(id) || DEFAULT_ID.test(id) ? [] : groupsOf(id)
-      const isFree = !groups.some((group) => merged.has(group)) && (groups.includes(id) || !model.groups.has(id))
+      const canMerge = !groups.some((group) => mergedInto.has(group)) && (groups.includes(id) || !model.groups.has(id))
       const written = writers.flatMap(({ clientId, topic }) => (clientId === id ? topic : []))
-      const known = groups.flatMap((group) => [...(read.get(group) ?? [])])
-      const uncommitted = [...(fetched.get(id) ?? [])].filter((topic) => !known.includes(topic))
-      if (!isFree || !isOneService(groups.length, [...known, ...uncommitted], written)) continue
-      for (const group of groups) merged.set(group, id)
-      // It is not known which of the groups reads them, but none has a lag there.
-      for (const topic of uncommitted) read.get(groups[0])?.add(topic)
+      const groupTopics = groups.flatMap((group) => [...(topicsByGroup.get(group) ?? [])])
+      const uncommitted = [...(topicsByClient.get(id) ?? [])].filter((topic) => !groupTopics.includes(topic))
+      if (!canMerge || !isOneService(groups.length, [...groupTopics, ...uncommitted], written)) continue
+      for (const group of groups) mergedInto.set(group, id)
+      // It is unknown which group reads these topics. Any will do, as none has a lag there before its first commit.
+      for (const topic of uncommitted) topicsByGroup.get(groups[0])?.add(topic)
     }
 
-    for (const node of own) {
+    for (const node of pageConsumers) {
       for (const edge of node.ins) if (node.own) this.#addLag(graph, edge, groupOf(node.own))
       const isRange = node.own && 'assignor' in node.own.options && node.own.options.assignor === 'range'
       if (node.own) node.idle = idleOf(node, groupOf(node.own), node.status?.instances.filter(isActive).length, isRange)
@@ -179,30 +187,31 @@ export class KafkaGraphBuilder {
     for (const [group, { members }] of model.groups) {
       const others = members.filter(({ clientId }) => !graph.ownerOf(clientId))
       if (!others.length && delayOf('kafka', group)) continue
-      if (!others.length && (app.isPlayground || own.some((node) => node.own && groupOf(node.own) === group))) continue
-      const node = service(merged.get(group) ?? group)
+      if (!others.length && (app.isPlayground || pageConsumers.some((node) => node.own && groupOf(node.own) === group)))
+        continue
+      const node = service(mergedInto.get(group) ?? group)
       node.clients = Math.max(node.clients ?? 0, others.length)
-      if (merged.has(group)) (node.groups ??= []).push(group)
-      for (const name of read.get(group) ?? [])
+      if (mergedInto.has(group)) (node.groups ??= []).push(group)
+      for (const name of topicsByGroup.get(group) ?? [])
         this.#addLag(graph, graph.edge(graph.node({ kind: 'topic', name }), node), group)
-      if (!node.own) node.idle = merged.has(group) ? 0 : idleOf(node, group, others.length)
+      if (!node.own) node.idle = mergedInto.has(group) ? 0 : idleOf(node, group, others.length)
     }
 
-    const before = this.#sends
+    const previousSends = this.#sends
     this.#sends = new Map()
     for (const { clientId, topic, broker, records } of writers) {
       if (clientId === FORM_ID) continue
       const place = graph.nodes.get(`topic:${topic}`)
-      const known = cardOf(clientId)
+      const card = cardOf(clientId)
       const key = `${broker} ${topic} ${clientId}`
-      const last = before.get(key) ?? { records, at: -Infinity }
+      const last = previousSends.get(key) ?? { records, at: -Infinity }
       // The last records of a removed service are reported after it has gone.
-      const wasOwn = last.wasOwn || Boolean(known?.own)
-      const at = last.records === records || known || wasOwn ? last.at : this.at
+      const wasOwn = last.wasOwn || Boolean(card?.own)
+      const at = last.records === records || card || wasOwn ? last.at : this.at
       this.#sends.set(key, { records, at, wasOwn })
-      if (!place || !(known || !app.isPlayground || this.at - at < QUIET_MS)) continue
-      const sender = known ?? service(clientId)
-      if (!known) sender.isAmbiguous = groupsOf(clientId).length > (DEFAULT_ID.test(clientId) ? 0 : 1)
+      if (!place || !(card || !app.isPlayground || this.at - at < QUIET_MS)) continue
+      const sender = card ?? service(clientId)
+      if (!card) sender.isAmbiguous = groupsOf(clientId).length > (DEFAULT_ID.test(clientId) ? 0 : 1)
       graph.wrote(sender, place, `${broker} ${clientId}`, records)
     }
 
@@ -217,47 +226,51 @@ export class KafkaGraphBuilder {
    */
   #addLag(graph, edge, group) {
     const { places, silence } = lagOf(group)
-    const known = places.filter(({ topic, lag }) => topic === edge.from.name && lag !== null)
+    const withLag = places.filter(({ topic, lag }) => topic === edge.from.name && lag !== null)
     const { total, uncounted } = lagIn(group, edge.from.name)
     edge.backlog = { count: total ?? 0, isPartial: uncounted > 0 || !edge.from.totals }
+
     const options = edge.to.own?.options
-    // Of its own services, the page knows where they begin without a commit.
+    // For the page's own services, it is known where they begin without a commit, so the backlog can be exact.
     if (uncounted && options && 'commit' in options && options.fromBeginning && options.commit !== 'none') {
-      const rest = app.store.sources
+      const uncommitted = app.store.sources
         .partitions(edge.from.name)
-        .filter((_, index) => !known.some(({ partition }) => partition === index))
-      edge.backlog = { count: (total ?? 0) + sum(rest.map(storedIn)), isPartial: false }
+        .filter((_, index) => !withLag.some(({ partition }) => partition === index))
+      edge.backlog = { count: (total ?? 0) + sum(uncommitted.map(storedIn)), isPartial: false }
     }
+
     const partitions = app.store.sources.partitions(edge.from.name)
-    for (const { partition, committed, end, lag } of known) {
+    for (const { partition, committed, end, lag } of withLag) {
       if (committed === null || !lag || !partitions[partition]) continue
       const from = Math.max(committed, startOf(partitions[partition]))
       const deleted = Math.min(lag, from - committed)
       const markers = this.#markers.count(edge.from.name, { partition, from, to: end }, this.at)
       edge.backlog.count -= Math.min(lag, deleted + markers)
-      // One deleted offset may be the marker that a finished reader has left.
-      if (deleted > 1 && !isInBalance(graph, edge))
+      // A single deleted offset may be just a transaction marker behind a reader's last record, which is no loss.
+      if (deleted > 1 && !isCountedByBalance(graph, edge))
         graph.lose(edge.to, { reason: 'deleted', count: deleted, isPartial: false })
     }
+
     if (!edge.to.status)
-      for (const { partition, end, lag } of known) edge.totals.set(String(partition), end - (lag ?? 0))
+      for (const { partition, end, lag } of withLag) edge.totals.set(String(partition), end - (lag ?? 0))
     this.silence ??= silence
   }
 }
 
 /**
- * True if the balance counts what a reader has missed. The offsets would add what it has completed, but not committed.
+ * True if the services' message balance already counts what this reader has missed. It is more exact than the offsets,
+ * which would also count what the reader has completed but not committed.
  * @param {Graph} graph
  * @param {import('./types.js').Edge} edge
  */
-const isInBalance = (graph, { from, to }) =>
+const isCountedByBalance = (graph, { from, to }) =>
   to.status?.inputs.some(({ total }) => total) &&
   !kafkaServices().counts().unchecked &&
   producers().every(({ topic, clientId }) => topic !== from.name || clientId === FORM_ID || graph.ownerOf(clientId))
 
 /**
- * True if the groups of a client id are the inputs of one service. Several services that share an id show it by reading
- * the same topic, or what another of them writes.
+ * True if the groups of a client id are the inputs of one service. They belong to several services that share the id if
+ * two of them read the same topic, or if one reads what the client writes.
  * @type {(groups: number, inputs: string[], written: string[]) => boolean}
  */
 function isOneService(groups, inputs, written) {
@@ -272,13 +285,13 @@ const startOf = ({ progress }) => Math.max(0, ...Object.values(progress).map(({ 
 const storedIn = (partition) => Math.max(0, endOf(partition) - startOf(partition))
 
 /**
- * The members of a group for which no partition is left.
+ * The number of a group's members for which no partition is left.
  * @param {Node} node
  * @param {string} group
- * @param {boolean} [isRange] that assignor gives each topic to the same first members
+ * @param {boolean} [isRange] true for the range assignor, which gives each topic's partitions to the same first members
  */
 function idleOf({ ins }, group, members = 0, isRange = false) {
   const counts = ins.map(({ from }) => app.store.sources.partitions(from.name).length)
-  const room = isRange ? Math.max(...counts) : sum(counts)
-  return room && app.store.model.groups.get(group)?.kind !== 'share' ? Math.max(0, members - room) : 0
+  const assignable = isRange ? Math.max(...counts) : sum(counts)
+  return assignable && app.store.model.groups.get(group)?.kind !== 'share' ? Math.max(0, members - assignable) : 0
 }

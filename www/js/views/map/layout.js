@@ -15,24 +15,25 @@ import { sidesOf } from './sides.js'
 /** The range of the font size, in rem. A map that is still too wide scrolls. */
 const SCALE_MIN = 0.87
 const SCALE_MAX = 1.2
-/** Beside the viewer, and from this width in rem on, the map rather shrinks than turns. */
+/** From the width `WIDE`, in rem, or next to the viewer, the map shrinks to `SCALE_TIGHT` before it turns downwards. */
 const SCALE_TIGHT = 0.7
 const WIDE = 70
-/** Below this width in rem, a map rather grows downwards than scrolls. */
+/** Below this width, in rem, a map grows downwards instead of scrolling. */
 const NARROW = 40
-/** A higher map, in rem, gets smaller type. */
+/** A map that is higher than this, in rem, gets a smaller font. */
 const HEIGHT = 24
+/** The length of an arrow's tip. */
 const TIP = 0.5
-/** Beside a line, for a step's number. */
+/** The room next to a line, for a step's number. */
 const LINE_MARGIN = 0.8
 
-/** A name wraps beyond the first width, in em. A part without a separator may have the second. */
+/** A name wraps beyond `WRAP_WIDTH`, in em. A part without a separator may be as wide as `NAME_WIDTH`. */
 const WRAP_WIDTH = 12
 const NAME_WIDTH = 17
 const NAME_ROWS = 3
 
 /**
- * Of bold text in a wide font.
+ * Estimates a text's width in em, for bold text in a wide font.
  * @param {string} text
  */
 const widthOf = (text) =>
@@ -57,7 +58,7 @@ export function rowsOf(name) {
 }
 
 /**
- * The largest type, in em, in which a name fits into a card of this width.
+ * The largest font size, in em, at which a name fits into a card of this width.
  * @param {string} name
  * @param {number} width
  */
@@ -82,13 +83,13 @@ export class Layouts {
   #shape = ''
 
   /**
-   * Those that were made for this shape.
+   * The layouts that were made for this shape, by direction and width.
    * @type {Map<string, Layout>}
    */
-  #known = new Map()
+  #cache = new Map()
 
   /**
-   * From left to right, or else downwards.
+   * Lays the map out from left to right, or downwards if that fits the width better.
    * @param {Node[]} nodes
    * @param {Edge[]} edges
    * @param {number} room the width, in rem
@@ -97,20 +98,20 @@ export class Layouts {
   fit(nodes, edges, room, { linesOf = () => [] } = {}) {
     const sizes = new Map(nodes.map((node) => [node, sizeOf(node, sidesOf(node).length + linesOf(node).length)]))
     const shape = JSON.stringify([[...sizes.values()], edges.map(({ id, keys }) => [id, keys])])
-    if (shape !== this.#shape) this.#known.clear()
+    if (shape !== this.#shape) this.#cache.clear()
     this.#shape = shape
 
-    let best = this.#once('across', () => layOut(sizes, edges, false))
+    let best = this.#cached('across', () => layOut(sizes, edges, false))
     if (room >= WIDE && best.width * SCALE_TIGHT <= room && room < best.width * SCALE_MIN)
       return { ...best, scale: room / best.width }
     if (best.width * SCALE_MIN > room) {
-      const down = this.#once('down', () => layOut(sizes, edges, true))
+      const down = this.#cached('down', () => layOut(sizes, edges, true))
       if (down.width < best.width) best = down
     }
     if (best.width * SCALE_MIN > room && room < NARROW) {
       const wide = best
       const width = Math.floor(room / SCALE_MIN)
-      best = this.#once(`down ${width}`, () => layOutNarrow(sizes, edges, width) ?? wide)
+      best = this.#cached(`down ${width}`, () => layOutNarrow(sizes, edges, width) ?? wide)
     }
     return { ...best, scale: Math.max(SCALE_MIN, Math.min(SCALE_MAX, room / best.width, HEIGHT / best.height)) }
   }
@@ -119,15 +120,15 @@ export class Layouts {
    * @param {string} name
    * @param {() => Layout} make
    */
-  #once(name, make) {
-    const layout = this.#known.get(name) ?? make()
-    this.#known.set(name, layout)
+  #cached(name, make) {
+    const layout = this.#cache.get(name) ?? make()
+    this.#cache.set(name, layout)
     return layout
   }
 }
 
 /**
- * Makes room for the viewer.
+ * Scales a layout down to make room for the viewer.
  * @type {<Fitted extends Layout & { scale: number }>(layout: Fitted, room: number) => Fitted}
  */
 export const shrunk = (layout, room) => ({
@@ -136,7 +137,7 @@ export const shrunk = (layout, room) => ({
 })
 
 /**
- * True if it has a label, or runs beside an arrow back that has one. Dagre then keeps the two apart.
+ * True if an edge has a label, or runs next to an opposite edge that has one. Dagre then keeps the two apart.
  * @param {Edge} edge
  * @param {Edge[]} edges
  */
@@ -147,7 +148,7 @@ const needsRoom = (edge, edges) =>
  * @param {Sizes} sizes
  * @param {Edge[]} edges
  * @param {boolean} isDown
- * @param {Map<Edge, number>} [spans] how many ranks an edge must lead on, if that is more than one
+ * @param {Map<Edge, number>} [spans] how many ranks an edge must span, if that is more than one
  */
 function arrange(sizes, edges, isDown, spans) {
   const nodes = [...sizes.keys()]
@@ -163,6 +164,7 @@ function arrange(sizes, edges, isDown, spans) {
     marginx: isDown ? 0.6 : 1.4,
     marginy: 1.4,
   })
+
   // Dagre breaks a cycle where its search first returns, so the search begins at the sources.
   for (const node of nodes.toSorted((a, b) => Math.sign(a.ins.length) - Math.sign(b.ins.length)))
     graph.setNode(node.id, { ...sizes.get(node) })
@@ -171,6 +173,7 @@ function arrange(sizes, edges, isDown, spans) {
     const label = needsRoom(edge, edges) && { width, height: 1.5, labelpos: 'c' }
     graph.setEdge(edge.from.id, edge.to.id, { ...label, minlen: spans?.get(edge) ?? 1 })
   }
+
   layout(graph)
   return graph
 }
@@ -193,18 +196,18 @@ function layOut(sizes, edges, isDown) {
   const shift = Math.max(0, ...bends.map((bend) => LINE_MARGIN - bend[across]))
   graph.graph()[size] = shift + Math.max(graph.graph()[size], ...bends.map((bend) => bend[across] + LINE_MARGIN))
   for (const point of [...bends, ...nodes.map(({ id }) => graph.node(id))]) point[across] += shift
-  return traced(graph, edges, isDown)
+  return traceLines(graph, edges, isDown)
 }
 
 /**
- * Downwards, and no wider than this, in em. Null if that is not possible.
+ * Lays the map out downwards, within a width in em. Returns null if that is not possible.
  * @param {Sizes} sizes
  * @param {Edge[]} edges
  * @param {number} width
  */
 function layOutNarrow(sizes, edges, width) {
   const graph = narrowed((spans) => arrange(sizes, edges, true, spans), edges, width)
-  return graph && traced(graph, edges, true)
+  return graph && traceLines(graph, edges, true)
 }
 
 /**
@@ -214,18 +217,19 @@ function layOutNarrow(sizes, edges, width) {
  * @param {boolean} isDown
  * @returns {Layout}
  */
-function traced(graph, edges, isDown) {
+function traceLines(graph, edges, isDown) {
   /** @type {Layout['boxes']} */
   const boxes = new Map(graph.nodes().map((/** @type {string} */ id) => [id, graph.node(id)]))
   /**
-   * The lines are worked out from left to right.
+   * Swaps the axes of a downward layout, so that the lines can always be computed from left to right.
    * @param {Point} point
    */
   const turned = ({ x, y }) => (isDown ? { x: y, y: x } : { x, y })
   /** @type {(x: number, y: number) => string} */
-  const at = (x, y) => (isDown ? [y, x] : [x, y]).map((one) => one.toFixed(2)).join(' ')
+  const coordinates = (x, y) => (isDown ? [y, x] : [x, y]).map((one) => one.toFixed(2)).join(' ')
   /** @type {Layout['lines']} */
   const lines = new Map()
+
   for (const edge of edges) {
     const { id, from, to } = edge
     const a = graph.node(from.id)
@@ -235,20 +239,23 @@ function traced(graph, edges, isDown) {
     const middle = graph.edge(from.id, to.id).middle ?? between[between.length >> 1] ?? a
     const sign = turned(b).x > turned(a).x ? 1 : -1
     /**
-     * A line that leads back runs beside those that lead on.
+     * Where a line meets a card. A line that leads backwards is offset, so that it runs next to the forward ones.
      * @type {(box: typeof a, side: number, gap: number) => Point}
      */
     const port = (box, side, gap) => ({
       x: turned(box).x + side * ((isDown ? box.height : box.width) / 2 + gap),
       y: turned(box).y + (sign > 0 ? 0 : turned(middle).y < turned(box).y ? -1.3 : 1.3),
     })
+
     const end = port(b, -sign, TIP + 0.1)
     const points = [port(a, sign, 0), ...(between.length > 1 || needsRoom(edge, edges) ? between.map(turned) : []), end]
     const steps = points.map(({ x, y }, index) => {
       const last = points[index - 1]
-      return last ? `C${at((last.x + x) / 2, last.y)} ${at((last.x + x) / 2, y)} ${at(x, y)}` : `M${at(x, y)}`
+      return last
+        ? `C${coordinates((last.x + x) / 2, last.y)} ${coordinates((last.x + x) / 2, y)} ${coordinates(x, y)}`
+        : `M${coordinates(x, y)}`
     })
-    const tip = `M${at(end.x, end.y - 0.3)} ${at(end.x + sign * TIP, end.y)} ${at(end.x, end.y + 0.3)}z`
+    const tip = `M${coordinates(end.x, end.y - 0.3)} ${coordinates(end.x + sign * TIP, end.y)} ${coordinates(end.x, end.y + 0.3)}z`
     const halfway = turned({ x: (points[0].x + end.x) / 2, y: (points[0].y + end.y) / 2 })
     lines.set(id, { path: steps.join(''), tip, middle: points.length > 2 ? middle : halfway })
   }

@@ -38,7 +38,7 @@ useStyles('./map.css', import.meta.url)
  * @typedef {import('../../kit/field.js').Entered} Entered
  */
 
-/** With more nodes, there is a filter. */
+/** The map offers a filter if it has more nodes than this. */
 const FEW_NODES = 12
 
 /** The view of one broker's map. */
@@ -48,7 +48,7 @@ class SystemMap extends View {
     ['param', 'filter', 'picked', 'room', 'hint'].map((name) => [name, { state: true }]),
   )
   /** @type {KafkaGraphBuilder | import('./queues.js').QueueGraphBuilder | undefined} */
-  #survey
+  #builder
   /** @type {import('../../services/types.js').Services | undefined} */
   #services
 
@@ -56,13 +56,13 @@ class SystemMap extends View {
    * The virtual host whose services were asked for.
    * @type {string | null}
    */
-  #followed = null
+  #subscribedVhost = null
 
-  #endFollowing = () => {}
+  #unsubscribe = () => {}
   #isMoving = false
   /** @type {Walk | undefined} */
   #walk
-  /** The width without the viewer, in rem. */
+  /** The map's width while the message viewer is closed, in rem. */
   #fullRoom = 80
   #graph = new Graph()
   #rates = new Rates({ startsAtZero: false, spanMinMs: 900 })
@@ -85,7 +85,7 @@ class SystemMap extends View {
      * @type {(() => string) | null}
      */
     this.hint = null
-    this.addEventListener('keydown', ({ key }) => key === 'Escape' && (this.picked ? this.#close() : this.#leave()))
+    this.addEventListener('keydown', ({ key }) => key === 'Escape' && (this.picked ? this.#close() : this.#leaveWalk()))
     this.addEventListener('step', () => this.#reveal('[data-from]', '[data-lit]'))
     this.addEventListener('preset', (event) => {
       const { detail } = /** @type {CustomEvent<import('../presets/menu.js').AppliedPreset>} */ (event)
@@ -96,22 +96,22 @@ class SystemMap extends View {
   }
 
   get vhost() {
-    return this.#survey?.vhost ?? ''
+    return this.#builder?.vhost ?? ''
   }
 
-  /** For Share; '' without a system. */
+  /** The map as a Mermaid diagram, for the Share view. It is '' if the map has no edges. */
   get mermaid() {
     return this.#graph.edges.size ? mermaidOf(this.#graph) : ''
   }
 
   /**
-   * For the page that has opened this one to compare the brokers.
+   * Runs a trial. The page that has opened this one calls it, to compare the brokers.
    * @type {typeof import('../runs/trial.js').trial}
    */
   trial = async (...given) => (await import('../runs/trial.js')).trial(...given)
 
   /**
-   * For the header's switch: runs the system on another broker. False if there is none to take along.
+   * Runs the system on another broker, for the header's switch. Returns false if there is no system to move.
    * @param {import('../../shell/broker.js').Broker} to
    */
   takeTo(to) {
@@ -134,7 +134,7 @@ class SystemMap extends View {
       await (await import('../runs/launch.js')).runOn(services, to, isWatched)
     } catch (error) {
       toast(explain(error), error instanceof CancelledError ? '' : 'bad')
-      // The system has stayed, but the switch still leads to the other broker.
+      // The system was not moved, but the user still asked for the other broker's map.
       if (isWatched()) navigate(`#/${pathOf('map', to)}`)
     }
     this.#isMoving = false
@@ -146,21 +146,23 @@ class SystemMap extends View {
       this.room = (this.clientWidth - 2) / parseFloat(getComputedStyle(this).fontSize)
       if (!document.querySelector('.side-panel[open]')) this.#fullRoom = this.room
     }
-    const sizes = new ResizeObserver(() => requestAnimationFrame(() => this.isConnected && measure()))
-    sizes.observe(this)
+    const observer = new ResizeObserver(() => requestAnimationFrame(() => this.isConnected && measure()))
+    observer.observe(this)
     measure()
+
     this.own(() => {
-      sizes.disconnect()
-      this.#endFollowing()
-      this.#followed = this.picked = null
+      observer.disconnect()
+      this.#unsubscribe()
+      this.#subscribedVhost = this.picked = null
       this.#endWalk()
     })
-    // Kafka's map loads nothing of the queues.
-    if (this.broker === 'kafka') this.#survey ??= new KafkaGraphBuilder(this)
+
+    // The queue brokers' builder is loaded on demand, so that Kafka's map does not load their code.
+    if (this.broker === 'kafka') this.#builder ??= new KafkaGraphBuilder(this)
     else
       import('./queues.js').then(
         ({ QueueGraphBuilder }) => {
-          this.#survey ??= new QueueGraphBuilder(this)
+          this.#builder ??= new QueueGraphBuilder(this)
           this.requestUpdate()
         },
         () => toast(t('start.files'), 'bad'),
@@ -169,15 +171,18 @@ class SystemMap extends View {
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
-    const survey = this.#survey
-    if (changed.has('param') && survey && 'poll' in survey) survey.poll.restart({ keepsValue: true })
-    if (!survey || survey.instead() || !this.isConnected) return
-    if (survey.vhost !== this.#followed) this.#follow(survey.vhost).catch((error) => toast(explain(error), 'bad'))
+    const builder = this.#builder
+    if (changed.has('param') && builder && 'poll' in builder) builder.poll.restart({ keepsValue: true })
+    if (!builder || builder.instead() || !this.isConnected) return
+    if (builder.vhost !== this.#subscribedVhost)
+      this.#subscribeToServices(builder.vhost).catch((error) => toast(explain(error), 'bad'))
+
     const graph = (this.#graph = new Graph())
     if (this.#services) graph.addServices(this.#services)
-    const hops = survey.addTo(graph, this.#walk?.trail)
+    const hops = builder.addTo(graph, this.#walk?.trail)
     if (this.#services) graph.addLosses(this.#services)
-    graph.measure(this.#rates, survey.at)
+
+    graph.measure(this.#rates, builder.at)
     graph.fold()
     this.#walk?.mark(graph, hops)
     cutUnused(graph)
@@ -185,16 +190,17 @@ class SystemMap extends View {
   }
 
   /** @param {string} vhost */
-  async #follow(vhost) {
-    this.#followed = vhost
+  async #subscribeToServices(vhost) {
+    this.#subscribedVhost = vhost
     this.#rates.restart()
     this.#endWalk()
     if (this.#services?.vhost !== vhost) this.#services = undefined
     const services = await servicesOf(this.broker, vhost)
-    if (this.#followed !== vhost) return
-    this.#endFollowing()
+    if (this.#subscribedVhost !== vhost) return
+
+    this.#unsubscribe()
     // Many instances may change at once, and the store draws once in a frame.
-    this.#endFollowing = services.onChange(() => {
+    this.#unsubscribe = services.onChange(() => {
       // A preset's hint and a translation's notes end with their last service.
       if (!services.list().length) {
         this.hint = null
@@ -208,13 +214,13 @@ class SystemMap extends View {
 
   render() {
     const { broker, vhost } = this
-    const survey = this.#survey
+    const builder = this.#builder
     const services = this.#services
     const graph = this.#graph
-    const instead = survey?.instead()
-    const isReady = survey && !instead
+    const placeholder = builder?.instead()
+    const isReady = builder && !placeholder
     return html`<h1 class="hidden">${t('nav.map')}</h1>
-      ${playBar(broker, { vhost, isMap: true, more: isReady ? this.#tools(survey.vhosts) : '' })}
+      ${playBar(broker, { vhost, isMap: true, more: isReady ? this.#tools(builder.vhosts) : '' })}
       ${this.hint && graph.edges.size ? html`<p class="map-hint" role="status" data-hint>${this.hint()}</p>` : ''}
       ${
         services?.isElsewhere && services.list().length
@@ -231,7 +237,7 @@ class SystemMap extends View {
             </p>`
           : ''
       }
-      ${isReady ? html`${survey.notice()}${this.#canvas(survey)}` : instead}
+      ${isReady ? html`${builder.notice()}${this.#canvas(builder)}` : placeholder}
       ${app.isPlayground && services?.list().length ? html`<tabmq-runs broker=${broker} vhost=${vhost}></tabmq-runs>` : ''}`
   }
 
@@ -268,45 +274,50 @@ class SystemMap extends View {
       </span>`
   }
 
-  /** @param {string} look */
-  #addButton(look) {
+  /** @param {string} className */
+  #addButton(className) {
     return html`<button
       type="button"
-      class=${look}
+      class=${className}
       data-do="add-service"
       ?disabled=${!this.#services}
-      @click=${this.#add}
+      @click=${this.#addService}
     >
       + ${t('nav.service')}
     </button>`
   }
 
-  /** @param {Pick<KafkaGraphBuilder, 'hrefOf' | 'silence'>} survey */
+  /** @param {Pick<KafkaGraphBuilder, 'hrefOf' | 'silence'>} builder */
   #canvas({ hrefOf, silence }) {
     const graph = this.#graph
     const { nodes, edges, spare, loose, isCut } = graph.select(this.filter, this.#lines)
-    const whole = this.#layouts.fit(nodes, edges, this.#fullRoom, { linesOf })
+    const fullLayout = this.#layouts.fit(nodes, edges, this.#fullRoom, { linesOf })
     // On a phone, both ends of a step's arrow should fit.
-    const layout = this.room < this.#fullRoom || this.#walk ? shrunk(whole, this.room) : whole
+    const layout = this.room < this.#fullRoom || this.#walk ? shrunk(fullLayout, this.room) : fullLayout
     this.#lines = layout.lines
+
     const context = { hrefOf, pick: this.#pick, picked: this.picked?.id ?? '', canBuild: Boolean(this.#services) }
     const shown = [...nodes, ...spare]
-    const part = this.filter
+    const drawnCounts = this.filter
       ? { shown: shown.length, count: graph.nodes.size }
       : isCut && { shown: nodes.length, count: graph.nodes.size - loose }
     const help =
       nodes.length || (spare.length && !app.isPlayground)
         ? t(nodes.some(({ own }) => own) ? 'map.say.build' : 'map.say.look')
         : ''
-    return html`<div class="map-canvas ${silence || app.store.paused ? 'still' : ''}" @pointerdown=${this.#pressed}>
+
+    return html`<div
+      class="map-canvas ${silence || app.store.paused ? 'still' : ''}"
+      @pointerdown=${this.#onPointerDown}
+    >
       <p class="map-sentence" role="status" data-sentence>
         ${lastKnown(silence) || finding(graph) || html`<span class="hint">${help}</span>`}
       </p>
-      ${part ? html`<p class="hint" data-drawn>${t('map.cut', part)}</p>` : ''}
+      ${drawnCounts ? html`<p class="hint" data-drawn>${t('map.cut', drawnCounts)}</p>` : ''}
       ${graph.scheduled === null ? '' : html`<p class="hint" data-scheduled>${t('map.scheduled', { count: graph.scheduled })}</p>`}
       <div class="map-scroll">${nodes.length ? drawing(nodes, edges, layout, context) : this.#empty()}</div>
       ${spare.length ? this.#spare(cards(spare, context), loose - spare.length) : ''}
-      <div class="map-foot">${this.#dock(shown) || this.#walk?.bar(() => this.#leave())}</div>
+      <div class="map-foot">${this.#dock(shown) || this.#walk?.bar(() => this.#leaveWalk())}</div>
       <svg class="map-drag" aria-hidden="true">
         <path />
         <text>${t('map.newService')}</text>
@@ -323,9 +334,10 @@ class SystemMap extends View {
   }
 
   /**
-   * In the playground, such places are mostly left over from an earlier system.
+   * Lists the places that are not connected to anything. The playground collapses the list, because there they are
+   * mostly left over from an earlier system.
    * @param {unknown} shown
-   * @param {number} count of the rest
+   * @param {number} count how many more such places are not shown
    */
   #spare(shown, count) {
     const list = [shown, count ? html`<p class="hint">${t('map.spareMore', { count })}</p>` : '']
@@ -355,11 +367,12 @@ class SystemMap extends View {
   #dock(shown) {
     const node = this.#graph.nodes.get(this.picked?.id ?? '')
     const services = this.#services
-    const survey = this.#survey
-    if (!node || !services || !survey) return ''
+    const builder = this.#builder
+    if (!node || !services || !builder) return ''
+
     const tools = () => {
       if (this.picked?.tool === 'connect') return connector(node, shown, (to) => this.#connect(node.id, to))
-      if (node.kind !== 'service') return placeControls(survey, node, (trail) => this.#beginWalk(trail))
+      if (node.kind !== 'service') return placeControls(builder, node, (trail) => this.#beginWalk(trail))
       return node.own ? controls(services, node, node.own) : ''
     }
     return html`<div class="map-dock" role="group" aria-label=${nameOf(node)}>
@@ -377,8 +390,9 @@ class SystemMap extends View {
   async #clear(services, vhosts) {
     if (!(await clear(services, this.#graph))) return
     this.#endWalk()
+
     if (this.broker !== 'rabbitmq' || !app.isPlayground) return
-    // The old exchanges and bindings would stay on the map.
+    // Move to a new virtual host, because the old one's exchanges and bindings would stay on the map.
     const vhost = numbered('system', vhosts)
     await attempt(t('map.clear'), async () => {
       await (await import('../../queues/setup.js')).apply('rabbitmq', { vhost })
@@ -393,7 +407,8 @@ class SystemMap extends View {
   }
 
   /**
-   * What there is to try with a pattern needs the detailed picture.
+   * Opens Play, whose detailed picture a pattern's hint refers to, and passes the preset on once Play has replaced
+   * the map.
    * @param {import('../presets/menu.js').AppliedPreset} detail
    */
   #showPattern(detail) {
@@ -407,7 +422,7 @@ class SystemMap extends View {
     navigate(playAddress(this.broker))
   }
 
-  #add() {
+  #addService() {
     if (this.#services) addService(this.#services)
   }
 
@@ -436,8 +451,8 @@ class SystemMap extends View {
     this.requestUpdate()
   }
 
-  /** Ends the walk, whose bar has the focus. */
-  #leave() {
+  /** Ends the walk. Its bar has the focus and is about to disappear, so the focus moves to the highlighted card. */
+  #leaveWalk() {
     if (this.#walk) this.#focus('.map-card[data-lit] button')
     this.#endWalk()
   }
@@ -468,7 +483,7 @@ class SystemMap extends View {
   }
 
   /** @param {PointerEvent} press */
-  #pressed(press) {
+  #onPointerDown(press) {
     if (!(/** @type {Element} */ (press.target).closest('.map-card, .map-dock'))) this.picked = null
     /** @param {string[]} ids */
     const canDrop = (...ids) => {
@@ -481,12 +496,12 @@ class SystemMap extends View {
   /** @param {string[]} ids of the two nodes; the second is '' for a new service */
   async #connect(...ids) {
     const [from, to] = ids.map((id) => this.#graph.nodes.get(id))
-    const survey = this.#survey
+    const builder = this.#builder
     this.#close()
     app.store.pause(false)
-    if (!from || !survey || !this.#services) return
-    if ('bind' in survey && from.kind === 'exchange' && (to?.kind === 'queue' || to?.kind === 'exchange'))
-      await survey.bind(from.name, { kind: to.kind, name: to.name })
+    if (!from || !builder || !this.#services) return
+    if ('bind' in builder && from.kind === 'exchange' && (to?.kind === 'queue' || to?.kind === 'exchange'))
+      await builder.bind(from.name, { kind: to.kind, name: to.name })
     else await connect(this.#services, this.#graph, from, to)
   }
 }

@@ -20,9 +20,9 @@ const MOVES_MAX = 12
 const EDGES_MAX = 30
 
 /**
- * Null if it can't be so narrow.
- * @param {(spans: Map<Edge, number>) => DagreGraph} arrange lays it out so that these edges lead at least so many rows
- *   on
+ * Lays a map out within a width. Returns null if it can't be made that narrow.
+ * @param {(spans: Map<Edge, number>) => DagreGraph} arrange lays the map out so that each of these edges spans at least
+ *   that many rows
  * @param {Edge[]} edges
  * @param {number} width in em
  */
@@ -51,7 +51,7 @@ export function narrowed(arrange, edges, width) {
 const widthOf = (row) => row.reduce((sum, { width }) => sum + width, 0)
 
 /**
- * From the top down, and each from left to right. The rows between the cards have the lines' labels.
+ * The rows from the top down, each from left to right. The rows between those of cards hold the lines' labels.
  * @param {DagreGraph} graph
  * @param {Edge[]} edges
  */
@@ -73,8 +73,8 @@ function rowsOf(graph, edges) {
 }
 
 /**
- * The edges that hold a card in its place. It is the one in the row that has the fewest, since it takes the least
- * along. A label moves with the card below it.
+ * The edges to lengthen so that one card leaves a row. It chooses the card with the fewest edges, since that moves the
+ * fewest others with it. A label moves with the card below it.
  * @param {DagreGraph} graph
  * @param {Edge[]} edges
  * @param {Item[]} row

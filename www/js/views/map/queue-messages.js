@@ -13,7 +13,7 @@ import { routesByKey } from './graph.js'
  */
 
 /**
- * What a message's drop counts as. A purge or a deletion is the user's wish.
+ * The kind of loss for each reason of a drop. A purge or a deletion is no loss, since the user has asked for it.
  * @type {Record<string, Loss['reason'] | undefined>}
  */
 export const LOSSES = {
@@ -71,7 +71,7 @@ export const latestAt = (vhost, jms, { kind, name }) =>
   find(vhost, jms, (one) => (kind === 'queue' ? one.origin?.queues : exchangesOf(one, jms))?.includes(name))
 
 /**
- * Begins a trace.
+ * Publishes a message with a new trace id, and finds it in the recording.
  * @param {string} vhost
  * @param {boolean} jms
  * @param {Node} place
@@ -110,7 +110,7 @@ export class Drops {
   #isPartial = false
 
   /**
-   * The drops that are counted, since a message is listed again after each change.
+   * The drops that are already counted, since the server lists a message again after each change.
    * @type {Set<string>}
    */
   #counted = new Set()
@@ -126,6 +126,7 @@ export class Drops {
       this.#isPartial = false
       for (const known of [this.#counted, this.#sums]) known.clear()
     }
+
     const isFirst = !this.#version
     const { messages, version, cut, first, skipped_at } = await changesAfter(
       isFirst ? SEARCHED_MAX : CHANGES_MAX,
@@ -133,6 +134,7 @@ export class Drops {
     )
     this.#version = version
     this.#isPartial ||= cut !== null || skipped_at !== null || (isFirst && first > 0)
+
     for (const { id, vhost, steps } of messages)
       for (const step of steps) {
         const reason = step.type === 'dropped' && LOSSES[step.reason]
@@ -145,7 +147,7 @@ export class Drops {
   }
 
   /**
-   * Forgets those of deleted queues.
+   * The drop counts of a virtual host's queues. It also forgets the counts of deleted queues.
    * @param {string} vhost
    * @param {{ has: (queue: string) => boolean }} queues
    */

@@ -6,7 +6,7 @@
  * @import { Hop, Node } from './types.js'
  * @typedef {object} Cards
  * @property {(client?: Client | null) => Node | undefined} ofClient
- * @property {(name: string) => Node | undefined} ofQueue that of its reader, if the queue is not drawn
+ * @property {(name: string) => Node | undefined} ofQueue a queue's card, or its reader's if the queue is not drawn
  */
 import { traffic } from '../../queues/traffic.js'
 import { preview } from '../messages/bytes.js'
@@ -102,7 +102,7 @@ export class QueueTrail {
   }
 
   /**
-   * A client has sent it, or the broker has made it of another.
+   * The first hop of a message: either a client has sent it, or the broker has made it from another message.
    * @type {(message: Recorded, cards: Cards) => Pick<Hop, 'kind' | 'from'>}
    */
   #beginningOf({ origin }, cards) {

@@ -23,7 +23,7 @@ import { QueueTrail } from './queue-trail.js'
  */
 
 /**
- * Such a queue belongs to its consumer, so the map draws it as an edge.
+ * True for a queue that belongs to its consumer. The map draws such a queue as an edge.
  * @param {Scene['queues'][number]} queue
  */
 const isPrivate = ({ name, subscription }) => Boolean(subscription) || isGenerated(name)
@@ -67,7 +67,7 @@ export class QueueGraphBuilder {
   latest = (place) => latestAt(this.vhost, this.#isJms, place).then(QueueTrail.of)
 
   /**
-   * Asks for a binding's key.
+   * Adds a binding, after asking the user for its key.
    * @param {string} source
    * @param {import('../queues/dialogs.js').Target} to
    */
@@ -76,10 +76,12 @@ export class QueueGraphBuilder {
     this.poll.refresh()
   }
 
-  /** @param {string} asked the virtual host in the address */
-  async #load(asked) {
+  /** @param {string} requestedVhost the virtual host in the address */
+  async #load(requestedVhost) {
     // As on a first visit to the picture, RabbitMQ gets a virtual host in which no name is that of a Kafka topic.
-    if (!this.#isJms && !asked && !this.#hasBegun) await begin('rabbitmq', true).finally(() => (this.#hasBegun = true))
+    if (!this.#isJms && !requestedVhost && !this.#hasBegun)
+      await begin('rabbitmq', true).finally(() => (this.#hasBegun = true))
+
     const counts = await askCounts()
     counts.clients.forEach(shortenName)
     await this.#drops.update(counts.began_at)
@@ -88,16 +90,18 @@ export class QueueGraphBuilder {
       const scene = await server.api('GET', 'tabmq/jms/scene?messages=0')
       return { counts, scene, vhost: VHOST, vhosts: [] }
     }
+
     const vhosts = /** @type {{ name: string }[]} */ (await server.api('GET', 'vhosts')).map(({ name }) => name)
     const used = counts.clients.filter(({ protocol, jms }) => protocol && !jms).map(({ vhost }) => vhost)
-    const vhost = [asked, formsOf('rabbitmq').vhost, ...used, ...vhosts].find((one) => vhosts.includes(one)) ?? '/'
-    if (vhost === asked) formsOf('rabbitmq').show(vhost)
+    const vhost =
+      [requestedVhost, formsOf('rabbitmq').vhost, ...used, ...vhosts].find((one) => vhosts.includes(one)) ?? '/'
+    if (vhost === requestedVhost) formsOf('rabbitmq').show(vhost)
     const scene = withoutOtherBrokers(await server.api('GET', path`tabmq/scene/${vhost}?messages=0`), vhost)
     return { counts, scene, vhost, vhosts }
   }
 
   /**
-   * Returns the hops of the followed message.
+   * Adds the exchanges or topics, the queues and the clients to the graph. Returns the hops of the followed message.
    * @param {Graph} graph
    * @param {import('./types.js').Trail} [trail]
    */
@@ -107,7 +111,7 @@ export class QueueGraphBuilder {
     const kind = this.#isJms ? 'topic' : 'exchange'
     const exchange = (/** @type {string} */ name) => graph.node({ kind, name })
     const queues = new Map(scene.queues.map((queue) => [queue.name, queue]))
-    const counted = new Map(counts.queues.filter((one) => one.vhost === vhost).map((one) => [one.name, one]))
+    const queueCounts = new Map(counts.queues.filter((one) => one.vhost === vhost).map((one) => [one.name, one]))
     const clients = counts.clients.filter((one) => one.protocol && one.vhost === vhost && one.jms === this.#isJms)
 
     /**
@@ -118,11 +122,11 @@ export class QueueGraphBuilder {
     const cardOfQueue = (/** @type {string} */ name) => graph.nodes.get(`queue:${name}`) ?? cards.get(name)
 
     /**
-     * The edges by which a service reads a queue.
+     * Adds the edges by which a service reads a queue, and returns them.
      * @param {Node} node
      * @param {Scene['queues'][number]} queue
      */
-    const reads = (node, queue) => {
+    const addReadEdges = (node, queue) => {
       if (isPrivate(queue)) cards.set(queue.name, node)
       const edges = isPrivate(queue)
         ? scene.bindings
@@ -136,40 +140,42 @@ export class QueueGraphBuilder {
 
     for (const queue of scene.queues) {
       const { name, subscription } = queue
-      if (subscription?.name && !counted.get(name)?.consumers.length) {
+      if (subscription?.name && !queueCounts.get(name)?.consumers.length) {
         const owner = [...graph.nodes.values()].find(({ own }) => {
           const durable = own && 'durable' in own.options ? own.options.durable : null
           return durable?.name === subscription.name && durable.clientId === subscription.client_id
         })
-        reads(
+        addReadEdges(
           owner ?? Object.assign(graph.node({ kind: 'service', name: subscription.client_id }), { clients: 0 }),
           queue,
         )
       }
       if (isPrivate(queue)) continue
       const node = graph.node({ kind: 'queue', name })
-      node.totals = new Map([[String(counts.began_at), counted.get(name)?.published ?? 0]])
+      node.totals = new Map([[String(counts.began_at), queueCounts.get(name)?.published ?? 0]])
       if (queue.type === 'stream') Object.assign(node, { type: queue.type, stored: queue.ready })
       else node.backlog = backlogOf(queue)
-      for (const { to } of node.outs) reads(to, queue)
+      for (const { to } of node.outs) addReadEdges(to, queue)
     }
+
     for (const binding of scene.bindings) {
       const { source, destination, destination_type: type } = binding
       const to = type === 'queue' ? graph.nodes.get(`queue:${destination}`) : exchange(destination)
       if (to) graph.edge(exchange(source), to, keyOf(binding))
     }
+
     if (this.#isJms) addScheduled(graph, scene.scheduled ?? 0)
     else addWaitingPlaces(graph, 'rabbitmq')
     for (const { from, to, totals } of graph.edges.values())
       if (from.delayMs && from.backlog && to.kind !== 'service')
-        totals.set('due', (counted.get(from.name)?.published ?? 0) - from.backlog.count)
+        totals.set('due', (queueCounts.get(from.name)?.published ?? 0) - from.backlog.count)
 
     /** @type {Map<number, Set<string>>} */
-    const consumed = new Map(clients.map(({ id }) => [id, new Set()]))
-    for (const { connection, queue } of scene.consumers) consumed.get(connection)?.add(queue)
+    const queuesByConnection = new Map(clients.map(({ id }) => [id, new Set()]))
+    for (const { connection, queue } of scene.consumers) queuesByConnection.get(connection)?.add(queue)
     for (const client of clients) {
       const { id, flows, closed_at: closedAt } = client
-      const names = consumed.get(id) ?? new Set()
+      const names = queuesByConnection.get(id) ?? new Set()
       const owner = ownerOf(graph, client)
       // An app's service that has gone down stays on the map. One that the user has removed does not.
       if ((closedAt && (owner || app.isPlayground)) || (!flows.length && !names.size)) continue
@@ -183,7 +189,7 @@ export class QueueGraphBuilder {
       }
       for (const queue of [...names].flatMap((name) => queues.get(name) ?? [])) {
         const flow = flows.find((one) => one.exchange === null && one.name === queue.name)
-        const [edge] = reads(node, queue)
+        const [edge] = addReadEdges(node, queue)
         if (flow && !node.status) edge?.totals.set(`${id} ${queue.name}`, flow.counts.delivered)
       }
     }
@@ -194,8 +200,10 @@ export class QueueGraphBuilder {
       if (alternate) graph.edge(exchange(name), exchange(alternate)).side = 'dead'
     }
 
-    for (const { id, flows, vhost: own, jms, protocol } of counts.clients)
-      for (const { exchange: via, name, counts } of own === vhost && (jms === this.#isJms || !protocol) ? flows : []) {
+    for (const { id, flows, vhost: clientVhost, jms, protocol } of counts.clients)
+      for (const { exchange: via, name, counts } of clientVhost === vhost && (jms === this.#isJms || !protocol)
+        ? flows
+        : []) {
         // The default exchange has no card.
         const node = via ? graph.nodes.get(`${kind}:${this.#isJms ? name : via}`) : cards.get(id)
         if (node) graph.lose(node, { reason: 'unroutable', count: counts.unroutable, isPartial: false })
@@ -214,7 +222,7 @@ export class QueueGraphBuilder {
 }
 
 /**
- * A virtual topic and its queues outlast the system that has made them.
+ * Removes the edges of unused topics, because a virtual topic and its queues outlast the system that made them.
  * @param {Graph} graph
  */
 function cutUnusedTopics(graph) {
@@ -228,14 +236,14 @@ function cutUnusedTopics(graph) {
 }
 
 /**
- * A stream keeps what was read, and its consumers' offsets are not reported.
+ * A queue's backlog. A stream's is unknown: it keeps what was read, and its consumers' offsets are not reported.
  * @param {Scene['queues'][number]} queue
  */
 const backlogOf = ({ type, ready, unacked }) =>
   type === 'stream' ? { count: 0, isPartial: true } : { count: ready + unacked, isPartial: false }
 
 /**
- * A key that is not UTF-8 is no string.
+ * A binding's key, or '' if it is not UTF-8, in which case the scene does not have it as a string.
  * @param {Scene['bindings'][number]} binding
  */
 const keyOf = ({ routing_key: key }) => (typeof key === 'string' ? key : '')
@@ -251,26 +259,29 @@ const ownerOf = (graph, { name }) =>
   [...graph.nodes.values()].find(({ own }) => own && 'durable' in own.options && own.options.durable?.clientId === name)
 
 /**
- * Links each queue to its dead-letter exchange, or past it if it only leads to one queue that nobody reads.
+ * Links each queue to its dead-letter exchange, or directly to the queue behind it if that is the only one and nobody
+ * reads it.
  * @param {Graph} graph
  * @param {Map<string, Scene['queues'][number]>} queues
  */
 function addDeadLetters(graph, queues) {
   /** @type {import('./types.js').Edge[]} */
-  const passed = []
+  const bypassed = []
   for (const { name, dead_letter_exchange: exchange, dead_letter_routing_key: key } of queues.values()) {
     const [from, via] = [`queue:${name}`, exchange ? `exchange:${exchange}` : `queue:${key}`].map((id) =>
       graph.nodes.get(id),
     )
     if (exchange === null || !from || !via || from.delayMs) continue
+
     const bound = exchange ? via.outs.filter(({ keys }) => via.type !== 'direct' || !key || keys.includes(key)) : []
-    const isPassed = bound.length === 1 && bound[0].to.kind === 'queue' && bound[0].to.outs.every(({ side }) => side)
-    const to = isPassed ? bound[0].to : via
-    if (isPassed) passed.push(bound[0])
-    const goesOn = to.kind === 'queue' && typeof queues.get(to.name)?.dead_letter_exchange === 'string'
-    if (to !== from) graph.edge(from, to).side = goesOn ? 'retry' : 'dead'
+    const isBypassed = bound.length === 1 && bound[0].to.kind === 'queue' && bound[0].to.outs.every(({ side }) => side)
+    const to = isBypassed ? bound[0].to : via
+    if (isBypassed) bypassed.push(bound[0])
+    const deadLettersAgain = to.kind === 'queue' && typeof queues.get(to.name)?.dead_letter_exchange === 'string'
+    if (to !== from) graph.edge(from, to).side = deadLettersAgain ? 'retry' : 'dead'
   }
-  for (const edge of passed.filter(({ from }) => !from.ins.length)) {
+
+  for (const edge of bypassed.filter(({ from }) => !from.ins.length)) {
     graph.cut(edge)
     if (!edge.from.outs.length) graph.nodes.delete(edge.from.id)
   }

@@ -6,9 +6,9 @@
  */
 import { aliasOf } from '../../services/model.js'
 
-/** A handler may be called before the broker has noted the delivery, by so many ms. */
+/** A handler may be called up to this many ms before the broker has recorded the delivery. */
 const SKEW_MS = 5
-/** Any client can write the count of a dead letter. A service tries once, and retries up to 100 times. */
+/** Limits a dead letter's count of attempts, which any client can write. A service makes at most this many. */
 const ATTEMPTS_MAX = 101
 
 /**
@@ -19,7 +19,7 @@ function deliveryOf(hops, { service, traceparent, input, at }) {
   const all = hops
     .filter(({ kind }) => kind === 'got' || kind === 'committed')
     .filter((hop) => hop.traceparent === traceparent && hop.to.own?.name === service)
-  // A source gives all its outputs the same header.
+  // A source gives all its outputs the same header, so prefer the deliveries to the run's own input.
   const ofInput = all.filter(({ from, to }) =>
     to.own?.inputs.some((place) => aliasOf(place) === input && place.name === from?.name),
   )
@@ -28,7 +28,7 @@ function deliveryOf(hops, { service, traceparent, input, at }) {
 }
 
 /**
- * A step for each attempt. Those that have left no run are known from the dead letter.
+ * A step for each attempt. The attempts of which the page has no record are known from the dead letter's count.
  * @type {(hop: Hop, runs: AttemptRecord[], hops: Hop[]) => Step[]}
  */
 function attemptsOf(hop, runs, hops) {
@@ -37,7 +37,7 @@ function attemptsOf(hop, runs, hops) {
   )
   /** @type {Step[]} */
   const steps = []
-  // The page may hear of a failed attempt after the next one has begun, or the dead letter is stored.
+  // A failed attempt may be reported after the next one has begun or the dead letter is stored, so limit its time.
   let latest = copy?.at ?? Infinity
   for (const run of runs.toReversed()) {
     const { attempt, error, isUnlucky, isPlain } = run
@@ -45,10 +45,12 @@ function attemptsOf(hop, runs, hops) {
     const hasFailed = Boolean(error || isUnlucky)
     steps.unshift({ ...hop, at: latest, attempt, hasFailed, run: isUnlucky || isPlain ? undefined : run })
   }
-  const { attempt: known = 0, at = hop.at } = steps.at(-1) ?? {}
-  for (let attempt = known + 1; attempt <= Math.min(ATTEMPTS_MAX, hop.failedAttempts ?? 0); attempt++)
+
+  const { attempt: lastRecorded = 0, at = hop.at } = steps.at(-1) ?? {}
+  for (let attempt = lastRecorded + 1; attempt <= Math.min(ATTEMPTS_MAX, hop.failedAttempts ?? 0); attempt++)
     steps.push({ ...hop, at, attempt, hasFailed: true })
   if (!steps.length) return [hop]
+
   return steps.map((step, index) => {
     if (!index) return { ...step, kind: 'got' }
     // A record that was not committed comes again, and its attempts begin anew.
@@ -58,7 +60,7 @@ function attemptsOf(hop, runs, hops) {
 }
 
 /**
- * In the order of time, which is also that of the changes to a state.
+ * The steps in the order of time, which is also the order of the changes to a service's state.
  * @type {(hops: Hop[], runs: AttemptRecord[]) => Step[]}
  */
 export function stepsOf(hops, runs) {

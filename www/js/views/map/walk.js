@@ -20,10 +20,10 @@ export class Walk {
   #view
   /** @type {Step[]} */
   #steps = []
-  /** Steps may turn up before the current one, so it is kept by its id. '' is the first. */
-  #id = ''
+  /** The current step's id, or '' for the first step. An index would shift when earlier steps are discovered. */
+  #stepId = ''
   #isRefreshing = false
-  #ends
+  #unsubscribers
 
   /**
    * @param {View & { broker: string }} view
@@ -32,7 +32,7 @@ export class Walk {
   constructor(view, trail) {
     this.#view = view
     this.trail = trail
-    this.#ends = [
+    this.#unsubscribers = [
       app.store.every(EVERY_MS, () => this.#refresh()),
       trail.watch?.(() => this.#refresh()),
       addKey({ key: 'ArrowLeft', label: () => t('map.walk.back'), run: () => this.#move(-1) }),
@@ -42,7 +42,7 @@ export class Walk {
   }
 
   end() {
-    for (const end of this.#ends) end?.()
+    for (const end of this.#unsubscribers) end?.()
   }
 
   async #refresh() {
@@ -57,7 +57,7 @@ export class Walk {
   get #index() {
     return Math.max(
       0,
-      this.#steps.findIndex(({ id }) => id === this.#id),
+      this.#steps.findIndex(({ id }) => id === this.#stepId),
     )
   }
 
@@ -69,7 +69,7 @@ export class Walk {
 
   /** @param {number} by */
   #move(by) {
-    this.#id = this.#steps[this.#index + by]?.id ?? this.#id
+    this.#stepId = this.#steps[this.#index + by]?.id ?? this.#stepId
     this.#view.requestUpdate()
     this.#view.dispatchEvent(new CustomEvent('step'))
   }
@@ -79,7 +79,7 @@ export class Walk {
     const index = this.#index
     const step = this.#steps[index]
     /**
-     * A disabled button would lose the focus.
+     * A button that uses `aria-disabled`, because a really disabled one would lose the focus.
      * @type {(name: string, sign: string, by: number) => unknown}
      */
     const button = (name, sign, by) =>

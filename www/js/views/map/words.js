@@ -11,7 +11,7 @@ export const nameOf = ({ kind, name }) =>
   visible(name) || t(kind === 'service' ? 'map.unnamed' : 'queues.defaultExchange')
 
 /**
- * '' for what would read as 0.
+ * A rate as text, or '' if it would read as 0.
  * @param {number | null} rate
  */
 export const perSecond = (rate) =>
@@ -63,7 +63,7 @@ export function howItWaits(node) {
 }
 
 /**
- * Where the followed message stands; '' if none is on the map.
+ * Says where the followed message is, or returns '' if none is on the map.
  * @param {Node[]} nodes
  */
 function following(nodes) {
@@ -73,12 +73,14 @@ function following(nodes) {
 }
 
 /**
- * The largest of some losses; '' without any.
+ * Describes the largest of some losses, or returns '' if there are none.
  * @param {Node[]} nodes
- * @param {(loss: import('./types.js').Loss, node: Node) => unknown} counts
+ * @param {(loss: import('./types.js').Loss, node: Node) => unknown} isIncluded
  */
-function worstLoss(nodes, counts) {
-  const all = nodes.flatMap((node) => node.losses.filter((loss) => counts(loss, node)).map((loss) => ({ node, loss })))
+function worstLoss(nodes, isIncluded) {
+  const all = nodes.flatMap((node) =>
+    node.losses.filter((loss) => isIncluded(loss, node)).map((loss) => ({ node, loss })),
+  )
   const [worst] = all.sort((a, b) => b.loss.count - a.loss.count)
   if (!worst) return ''
   const { node, loss } = worst
@@ -87,16 +89,17 @@ function worstLoss(nodes, counts) {
 }
 
 /**
- * '' if there is nothing to point at.
+ * The sentence about what most needs attention on the map, or '' if nothing does.
  * @param {import('./graph.js').Graph} graph
  */
 export function finding(graph) {
   const nodes = [...graph.nodes.values()]
   const edges = [...graph.edges.values()]
-  const unseen = nodes.find(({ status }) => status?.needsConsent)
-  if (unseen) return rich('map.say.consent', { service: named(unseen) })
+  const unapproved = nodes.find(({ status }) => status?.needsConsent)
+  if (unapproved) return rich('map.say.consent', { service: named(unapproved) })
   const failed = nodes.find(({ status }) => status?.failure)
   if (failed) return html`${named(failed)}: ${failed.status?.failure}`
+
   const ambiguous = nodes.find(({ isAmbiguous }) => isAmbiguous)
   const warned = nodes.find(({ status }) => status?.warning)
   const waiting = nodes.find(({ delayMs, backlog, rate }) => delayMs && (backlog?.count || rate))

@@ -14,7 +14,7 @@ import { Search } from './search-form.js'
 export class MessageBrowser extends View {
   /** @type {import('lit').PropertyDeclarations} */
   static properties = { side: { attribute: false }, sources: { state: true }, picked: { state: true } }
-  #version = schemas.version
+  #schemasVersion = schemas.version
 
   /** @param {string[]} fields of a filter */
   constructor(fields) {
@@ -72,7 +72,7 @@ export class MessageBrowser extends View {
 
   /** @param {Map<string, unknown>} _changed */
   willUpdate(_changed) {
-    if (this.#version !== schemas.version) [this.sources, this.#version] = [null, schemas.version]
+    if (this.#schemasVersion !== schemas.version) [this.sources, this.#schemasVersion] = [null, schemas.version]
     this.sources ??= this.sourcesOf(this.search.current.test)
   }
 

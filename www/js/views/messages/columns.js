@@ -14,7 +14,7 @@ const CHOSEN_MAX = 4
 const SAMPLE_ROWS = 12
 
 /**
- * The beginning of a JSON object; '' for another value.
+ * The beginning of a value's text if it is a JSON object, and otherwise ''.
  * @param {Uint8Array | null} bytes
  * @param {number} [size] of the whole
  */
@@ -45,7 +45,7 @@ export class Columns {
   #starts = new Map()
 
   /**
-   * Null until the reader chooses.
+   * The fields that the reader has chosen, or null before a choice.
    * @type {string[] | null}
    */
   chosen = null
@@ -65,7 +65,7 @@ export class Columns {
     for (const [name, value] of jsonFields(json)) if (this.#offered.size < OFFERED_MAX) this.#offered.set(name, value)
     if (json && this.#sample.size < SAMPLE_ROWS) this.#sample.add(json)
     if (before === this.#offered.size + this.#sample.size) return
-    // Rows that differ in their first field need no column.
+    // Suggest no column if the rows already differ in their first field, which the value's cell shows.
     const ranked = rankedFields(this.#sample).filter(({ values }) => values.length > 1)
     const [first] = this.#offered.keys()
     this.#suggested = ranked.length && !ranked.some(({ name }) => name === first) ? [ranked[0].name] : []
@@ -84,7 +84,7 @@ export class Columns {
   }
 
   /**
-   * A cell's text, which keeps what tells it from the others of its column.
+   * A cell's text, shortened so that it keeps the part that tells it from the others in its column.
    * @param {string} column
    * @param {string} text
    */

@@ -10,7 +10,7 @@ const NEAR_ROWS = 40
 const KEPT_MAX = 5000
 /** The messages that a search or Save reads at once. */
 const SLICE_IDS = 500
-/** The visible rows among which one is looked for that stays in its place. */
+/** How many of the visible rows are tried as the anchor, which keeps its position when the list changes. */
 const ANCHOR_ROWS = 40
 
 /**
@@ -22,14 +22,21 @@ export class IdSource extends Source {
   #test
 
   /**
-   * All ids that there are, those that the list has taken, and those that it shows.
+   * The ids of the last `setIds`. The list takes them over only while it is live.
    * @type {number[] | null}
    */
-  #latest = null
+  #latestIds = null
 
-  /** @type {number[] | null} */
-  #taken = null
-  /** @type {number[]} */
+  /**
+   * The ids that the list has taken over.
+   * @type {number[] | null}
+   */
+  #takenIds = null
+
+  /**
+   * The ids that the list shows, which during a search are only the matches.
+   * @type {number[]}
+   */
   ids = []
 
   /**
@@ -48,10 +55,10 @@ export class IdSource extends Source {
    * Whether each message matches.
    * @type {Map<number, boolean>}
    */
-  #verdicts = new Map()
+  #isMatch = new Map()
 
   /** @type {'due' | 'running' | 'done'} */
-  #search = 'due'
+  #searchState = 'due'
   #isReading = false
   #abort = new AbortController()
   /** @type {unknown} */
@@ -64,7 +71,7 @@ export class IdSource extends Source {
   }
 
   /**
-   * The messages that are still there, in any order.
+   * Reads messages, in any order. The result lacks those that are gone.
    * @abstract
    * @param {number[]} _ids
    * @param {boolean} _isWhole false: a row's worth of each body is enough
@@ -104,11 +111,11 @@ export class IdSource extends Source {
 
   /**
    * @param {number[]} ids
-   * @param {number[]} [changed] those that a search must look at again
+   * @param {number[]} [changed] the ids of the messages that a search must test again
    */
   setIds(ids, changed = []) {
-    this.#latest = ids
-    for (const id of changed) this.#verdicts.delete(id)
+    this.#latestIds = ids
+    for (const id of changed) this.#isMatch.delete(id)
     this.requestUpdate()
   }
 
@@ -118,24 +125,25 @@ export class IdSource extends Source {
   }
 
   willUpdate() {
-    if (this.#latest !== this.#taken && (this.isLive || !this.#taken)) {
-      this.#taken = this.#latest
+    if (this.#latestIds !== this.#takenIds && (this.isLive || !this.#takenIds)) {
+      this.#takenIds = this.#latestIds
       this.#fresh.clear()
       this.failure = null
-      if (!this.#test) this.#show(this.#taken ?? [])
-      else if (this.#search === 'done') this.#searchNews()
+      if (!this.#test) this.#show(this.#takenIds ?? [])
+      else if (this.#searchState === 'done') this.#searchNewMessages()
     }
-    if (this.#test && this.#taken && this.#search === 'due') this.#searchAll()
+    if (this.#test && this.#takenIds && this.#searchState === 'due') this.#searchAll()
   }
 
   /**
-   * Keeps the visible rows in their places.
+   * Shows these ids, and keeps the visible rows in their positions.
    * @param {number[]} ids
    */
   #show(ids) {
     const { virtual, unseen, ids: before } = this
     this.ids = ids
     if (!virtual || this.isFollowing) return
+
     for (let from = virtual.first; from < Math.min(before.length, virtual.first + ANCHOR_ROWS); from++) {
       const to = ids.indexOf(before[from])
       if (to < 0) continue
@@ -145,28 +153,28 @@ export class IdSource extends Source {
     }
   }
 
-  /** After Cancel, the list keeps what was found. */
+  /** Runs the first search, with a progress bar. If the user cancels it, the list keeps the matches so far. */
   async #searchAll() {
-    this.#search = 'running'
+    this.#searchState = 'running'
     const isDone = await this.searching.run(t('records.searching'), ({ signal, progress }) =>
-      this.#judge(signal, (done, of) =>
+      this.#testUntested(signal, (done, of) =>
         progress(done, of, t('messages.searched', { done, of, found: this.ids.length })),
       ),
     )
-    if (isDone) this.#searchNews()
+    if (isDone) this.#searchNewMessages()
   }
 
-  async #searchNews() {
-    this.#search = 'running'
+  async #searchNewMessages() {
+    this.#searchState = 'running'
     try {
-      for (let judged; judged !== this.#taken;) {
-        judged = this.#taken
-        await this.#judge(this.#abort.signal)
+      for (let tested; tested !== this.#takenIds;) {
+        tested = this.#takenIds
+        await this.#testUntested(this.#abort.signal)
       }
     } catch (error) {
       this.failure = error
     }
-    this.#search = 'done'
+    this.#searchState = 'done'
     this.requestUpdate()
   }
 
@@ -175,25 +183,27 @@ export class IdSource extends Source {
    * @param {AbortSignal} signal
    * @param {(done: number, of: number) => void} [progress]
    */
-  async #judge(signal, progress) {
-    const all = this.#taken ?? []
-    const verdicts = this.#verdicts
-    const open = all.filter((id) => !verdicts.has(id))
-    const found = [...this.ids]
-    for await (const { ids, items, done } of this.#slices(open, signal)) {
+  async #testUntested(signal, progress) {
+    const all = this.#takenIds ?? []
+    const isMatch = this.#isMatch
+    const untested = all.filter((id) => !isMatch.has(id))
+    const matches = [...this.ids]
+
+    for await (const { ids, items, done } of this.#slices(untested, signal)) {
       for (const id of ids) {
         const item = items.get(id)
-        const verdict =
+        const result =
           item && withDecoded(this.partsOf(item), (decoded) => this.#test?.(searchable(this.rowOf(item), decoded)))
-        verdicts.set(id, Boolean(verdict instanceof Promise ? await verdict : verdict))
-        if (progress && verdicts.get(id)) found.push(id)
+        isMatch.set(id, Boolean(result instanceof Promise ? await result : result))
+        if (progress && isMatch.get(id)) matches.push(id)
       }
-      if (progress) this.ids = found
-      progress?.(done, open.length)
+      if (progress) this.ids = matches
+      progress?.(done, untested.length)
     }
-    if (verdicts.size > 2 * all.length + KEPT_MAX)
-      this.#verdicts = new Map(all.map((id) => [id, Boolean(verdicts.get(id))]))
-    this.#show(all.filter((id) => verdicts.get(id)))
+
+    if (isMatch.size > 2 * all.length + KEPT_MAX)
+      this.#isMatch = new Map(all.map((id) => [id, Boolean(isMatch.get(id))]))
+    this.#show(all.filter((id) => isMatch.get(id)))
   }
 
   /**
@@ -211,7 +221,7 @@ export class IdSource extends Source {
   }
 
   /**
-   * Undefined while it is being read, and null if it is gone.
+   * The item of a row: undefined while it is being read, and null if it is gone.
    * @param {number} index
    */
   #itemAt(index) {
@@ -245,7 +255,7 @@ export class IdSource extends Source {
   }
 
   /**
-   * The list's content, from what differs between such sources.
+   * Builds the list's content from the parts that each subclass supplies.
    * @param {{ label: string, name: string, count: string, empty: string, note?: unknown, columns: unknown, line: (item:
    *   Item, id: number) => unknown, refOf: (id: number) => { id: number }, isNewestFirst?: boolean, formats:
    *   Record<import('./save.js').Format, { head: string, line: (item: Item, position: number) => string }> }} own
@@ -253,17 +263,17 @@ export class IdSource extends Source {
    */
   contentOf({ label, name, count, empty, note = '', columns, line, refOf, formats, isNewestFirst = false }) {
     const { ids, picked } = this
-    const taken = this.#taken
+    const taken = this.#takenIds
     if (!taken) return null
-    const looked = this.#search === 'done' ? taken.length : Math.min(taken.length, this.#verdicts.size)
+    const looked = this.#searchState === 'done' ? taken.length : Math.min(taken.length, this.#isMatch.size)
     return {
       ...{ label, note, columns, count: ids.length, failure: this.failure },
       heading: html`${label}
         <span class="rate">${this.#test ? t('messages.found', { count: ids.length, looked }) : count}</span>`,
-      waiting: this.#latest === taken ? '' : t('messages.changed'),
+      waiting: this.#latestIds === taken ? '' : t('messages.changed'),
       unseen: t('messages.unseen', { count: this.unseen }),
       retry: () => {
-        this.#taken = null
+        this.#takenIds = null
         this.requestUpdate()
       },
       row: (index) => {

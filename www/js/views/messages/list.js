@@ -112,14 +112,14 @@ export class MessageList extends View {
   static properties = { source: { attribute: false }, picked: { attribute: false }, isLive: { state: true } }
 
   /** @type {Source<unknown> | null} */
-  #drawn = null
+  #drawnSource = null
   /** @type {(() => void) | null} */
   #unwatch = null
   #saving = new Job(this)
   /** The most rows so far. A list whose height follows its rows only grows, so that the page below it stays still. */
-  #rowsMost = 0
-  /** Other schemas give other fields. */
-  #version = schemas.version
+  #peakRowCount = 0
+  /** The version of the schemas for which the columns were made. Other schemas decode to other fields. */
+  #schemasVersion = schemas.version
 
   constructor() {
     super()
@@ -144,22 +144,24 @@ export class MessageList extends View {
   willUpdate() {
     if (!this.isConnected) return
     const { source } = this
-    if (source !== this.#drawn) {
+    if (source !== this.#drawnSource) {
       this.#unwatch?.()
-      this.#drawn?.close()
-      source.columns.chosen = this.#drawn?.columns.chosen ?? null
-      if (this.#drawn) this.#drawn.list = null
-      this.#drawn = source
+      this.#drawnSource?.close()
+      source.columns.chosen = this.#drawnSource?.columns.chosen ?? null
+      if (this.#drawnSource) this.#drawnSource.list = null
+      this.#drawnSource = source
       this.#unwatch = null
-      this.#rowsMost = 0
+      this.#peakRowCount = 0
       source.list = this
       if (!this.#saving.running) this.#saving.dismiss()
       source.toTop()
     }
-    if (this.#version !== schemas.version) {
-      this.#version = schemas.version
+
+    if (this.#schemasVersion !== schemas.version) {
+      this.#schemasVersion = schemas.version
       source.columns = Object.assign(new Columns(source), { chosen: source.columns.chosen })
     }
+
     this.#unwatch ??= source.watch()
     source.willUpdate()
     if (!source.virtual?.top) source.unseen = 0
@@ -173,7 +175,7 @@ export class MessageList extends View {
     const { source } = this
     const content = source.content()
     if (!content) return ''
-    this.#rowsMost = Math.max(this.#rowsMost, content.count)
+    this.#peakRowCount = Math.max(this.#peakRowCount, content.count)
     return html`<div class="row middle records-bar">
         <h2>${content.heading}</h2>
         <span class="rate" data-note="live">${content.waiting}</span>
@@ -195,7 +197,7 @@ export class MessageList extends View {
       ${content.failure ? html`<p class="note bad" role="alert">${explain(content.failure)} <button type="button" class="small" @click=${content.retry}>${t('records.retry')}</button></p>` : ''}
       <div
         class="record-table"
-        ${css({ '--rows': String(this.#rowsMost), '--fields': String(source.columns.shown.length) })}
+        ${css({ '--rows': String(this.#peakRowCount), '--fields': String(source.columns.shown.length) })}
       >
         ${content.count ? this.#table(content) : content.empty()}
       </div>`

@@ -22,7 +22,7 @@ import { attempt } from '../../kit/toasts.js'
 
 let isOpening = false
 /** @type {ReturnType<typeof openDialog> | undefined} */
-let shown
+let currentDialog
 
 /**
  * Resolves when the viewer is closed.
@@ -36,17 +36,18 @@ export async function openMessage(ref) {
     const { title, body } = await ('steps' in ref ? readyMade(ref) : 'topic' in ref ? record(ref) : queued(ref))
     await stylesReady()
     signal.throwIfAborted()
-    shown?.close()
-    await shown?.closed
-    const dialog = (shown = openDialog({ title, body, wide: true, side: true }))
+    currentDialog?.close()
+    await currentDialog?.closed
+    const dialog = (currentDialog = openDialog({ title, body, wide: true, side: true }))
     dialog.element.addEventListener('open-message', (event) => openMessage(/** @type {CustomEvent} */ (event).detail))
+
     // The panel closes with its view.
     const view = document.querySelector('main > .view')
-    const views = new MutationObserver(() => view?.isConnected || dialog.close())
-    if (view?.parentNode) views.observe(view.parentNode, { childList: true })
+    const viewObserver = new MutationObserver(() => view?.isConnected || dialog.close())
+    if (view?.parentNode) viewObserver.observe(view.parentNode, { childList: true })
     addEventListener('hashchange', dialog.close)
     dialog.closed.then(() => {
-      views.disconnect()
+      viewObserver.disconnect()
       removeEventListener('hashchange', dialog.close)
     })
     // A link in the viewer leads to another view.

@@ -27,7 +27,7 @@ export function editable(bytes) {
 }
 
 /**
- * The reverse of `editable`. Throws what is wrong.
+ * The reverse of `editable`. Throws an error with a message for the user if the text is invalid.
  * @param {string} type
  * @param {string} text
  */
@@ -39,11 +39,11 @@ export function bytesOf(type, text) {
 }
 
 /**
- * A rule that gives the message of what `parse` throws.
+ * Makes a form rule that reports the message of the error that `parse` throws.
  * @param {(values: Record<string, string>) => unknown} parse
  * @returns {import('../../kit/field.js').Rule}
  */
-const parsing = (parse) => (_, values) => {
+const ruleFromParser = (parse) => (_, values) => {
   try {
     parse(values)
     return ''
@@ -62,7 +62,7 @@ export class Data {
   #unchanged
 
   /**
-   * Waits for the part's schema.
+   * Creates the field, after loading the part's schema if it may have one.
    * @param {Part} part
    * @param {{ isNullable?: boolean }} [options]
    */
@@ -88,7 +88,7 @@ export class Data {
     this.#unchanged = this.#state === 'shown' ? editable(bytes) : { type: this.#types[0], text: '' }
     this.encoder = new Encoder(name, part, decoded)
     this.values = { [name]: this.encoder.untouched || this.#unchanged.text, [`${name}Type`]: this.#unchanged.type }
-    this.rules = { [name]: parsing((values) => this.bytes(values)) }
+    this.rules = { [name]: ruleFromParser((values) => this.bytes(values)) }
   }
 
   /** @param {Record<string, string>} values */
@@ -111,7 +111,7 @@ export class Data {
     const { name, label, bytes, size = bytes?.length ?? 0 } = this.#part
     const { encoder } = this
     encoder.toPlain = (text) => {
-      const plain = editable(tried(() => encoder.encode(text)) ?? bytesOf('text', text))
+      const plain = editable(tryOrUndefined(() => encoder.encode(text)) ?? bytesOf('text', text))
       form.values[`${name}Type`] = plain.type
       return plain.text
     }
@@ -121,14 +121,18 @@ export class Data {
       kept: t('messages.bodyKept', { size: { bytes: size } }),
     }
     const hint = this.#state === 'cut' ? hints.cut : type === 'kept' ? hints.kept : undefined
+
     // The bytes stay the same when their encoding changes, if the new one can show them.
     const convert = (/** @type {import('../../kit/field.js').Entered} */ { target: { name: changed, value: to } }) => {
       const from =
-        changed === `${name}Type` && (type === 'hex' || type === 'text') && tried(() => this.bytes(form.values))
+        changed === `${name}Type` &&
+        (type === 'hex' || type === 'text') &&
+        tryOrUndefined(() => this.bytes(form.values))
       if (!from) return
       if (to === 'hex') form.set(name, asHex(from))
       else if (to === 'text' && editable(from).type === 'text') form.set(name, editable(from).text)
     }
+
     const options = this.#types.map((value) => ({ value, label: t(`messages.as.${value}`) }))
     return html`<div class="row" @change=${{ handleEvent: convert, capture: true }}>
       ${field(form, name, { label, type: control, mono: true, width: 24, rows: encoder.isOn ? 8 : 4, hint, disabled: type === 'null' || type === 'kept' })}
@@ -142,7 +146,7 @@ export class Data {
  * @template T
  * @param {() => T} work
  */
-function tried(work) {
+function tryOrUndefined(work) {
   try {
     return work()
   } catch {
@@ -156,7 +160,7 @@ function tried(work) {
  * @property {string} label
  * @property {{ name: string, type: string, text: string, original: Header }[]} rows
  * @property {{ value: string, label: string }[]} types the first is that of a new header
- * @property {(name: string, type: string, text: string) => Header} parse throws what is wrong
+ * @property {(name: string, type: string, text: string) => Header} parse throws if the text is invalid
  * @property {(header: Header, name: string) => Header} renamed
  */
 
@@ -171,26 +175,27 @@ export async function resend({ title, values: given, rules: givenRules, data, he
   const values = Object.assign({ ...given }, ...data.map((one) => one.values))
   /** @type {Record<string, import('../../kit/field.js').Rule>} */
   const rules = Object.assign({ ...givenRules }, ...data.map((one) => one.rules))
+
   /**
    * The numbers of the headers that are in the form.
    * @type {number[]}
    */
-  let listed = []
-  let added = 0
-  const headerAt = (/** @type {number} */ at, /** @type {Record<string, string>} */ now) => {
-    const [name, type, text] = ['Name', 'Type', 'Value'].map((part) => now[`header${at}${part}`])
-    const was = headers.rows.at(at)
-    if (was?.type !== type || was.text !== text) return headers.parse(name, type, text)
-    return was.name === name ? was.original : headers.renamed(was.original, name)
+  let headerIndexes = []
+  let nextIndex = 0
+  const headerAt = (/** @type {number} */ at, /** @type {Record<string, string>} */ current) => {
+    const [name, type, text] = ['Name', 'Type', 'Value'].map((part) => current[`header${at}${part}`])
+    const original = headers.rows.at(at)
+    if (original?.type !== type || original.text !== text) return headers.parse(name, type, text)
+    return original.name === name ? original.original : headers.renamed(original.original, name)
   }
   /** @param {Record<string, string>} into */
   function add(into, { name = '', type = headers.types[0].value, text = '' } = {}) {
-    const at = added++
+    const at = nextIndex++
     Object.assign(into, { [`header${at}Name`]: name, [`header${at}Type`]: type, [`header${at}Value`]: text })
-    rules[`header${at}Name`] = (now) =>
-      listed.includes(at) && !now && headers.rows.at(at)?.name !== '' ? t('form.needed') : ''
-    rules[`header${at}Value`] = parsing((now) => listed.includes(at) && headerAt(at, now))
-    listed.push(at)
+    rules[`header${at}Name`] = (name) =>
+      headerIndexes.includes(at) && !name && headers.rows.at(at)?.name !== '' ? t('form.needed') : ''
+    rules[`header${at}Value`] = ruleFromParser((current) => headerIndexes.includes(at) && headerAt(at, current))
+    headerIndexes.push(at)
     return at
   }
   for (const row of headers.rows) add(values, row)
@@ -203,7 +208,7 @@ export async function resend({ title, values: given, rules: givenRules, data, he
     }
     const row = (/** @type {number} */ at) => {
       const remove = () => {
-        listed = listed.filter((other) => other !== at)
+        headerIndexes = headerIndexes.filter((other) => other !== at)
         focus('add-header')
       }
       const label = t('messages.removeHeader', { name: form.values[`header${at}Name`] })
@@ -217,7 +222,7 @@ export async function resend({ title, values: given, rules: givenRules, data, he
     const addOne = () => focus(`header${add(form.values)}Name`)
     return html`<div class="resend-headers" role="group" aria-label=${headers.label}>
       <h3>${headers.label}</h3>
-      ${repeat(listed, (at) => at, row)}
+      ${repeat(headerIndexes, (at) => at, row)}
       <button type="button" class="small" id="${form.id}-add-header" data-do="add-header" @click=${addOne}>
         ${t('messages.addHeader')}
       </button>
@@ -230,13 +235,13 @@ export async function resend({ title, values: given, rules: givenRules, data, he
     values,
     rules,
     fields: (form) => fields(form, headerFields(form)),
-    work: (now, signal) =>
+    work: (current, signal) =>
       send(
-        now,
-        listed.map((at) => headerAt(at, now)),
+        current,
+        headerIndexes.map((at) => headerAt(at, current)),
         signal,
       ),
   })
-  const said = await dialog.closed
-  if (said) toast(said.text, said.isBad ? 'bad' : 'good')
+  const result = await dialog.closed
+  if (result) toast(result.text, result.isBad ? 'bad' : 'good')
 }

@@ -1,6 +1,6 @@
 // The message viewer: the content of one message, its history, and what can be done with it. It draws any `Message`.
 // In a dialog it leaves its title to the dialog. Elsewhere it has a button that dispatches a bubbling `close`.
-// Another message of its trace dispatches a bubbling `open-message`.
+// A click on another message of its trace dispatches a bubbling `open-message`.
 import { html, nothing } from 'lit'
 import { addTexts, bytes, duration, t, time } from '../../i18n/index.js'
 import { clipped, copy } from '../../kit/parts.js'
@@ -25,7 +25,7 @@ await addTexts('messages')
  * @property {Uint8Array | null} bytes
  * @property {import('../schemas/decode.js').Stored} [stored] what a schema may decode
  * @property {string} [none] what null means
- * @property {number} [size] of the whole, if `bytes` are only its beginning
+ * @property {number} [size] the full size, if `bytes` are only the beginning
  * @property {string} [note]
  *
  * @typedef {object} Step one sentence of a history
@@ -99,7 +99,7 @@ class Viewer extends View {
   static properties = { message: { attribute: false }, chosen: { state: true } }
 
   /**
-   * The texts that were shown last, since the history changes more often.
+   * The formatted text of each part. It is cached because the history causes redrawing while the content stays.
    * @type {WeakMap<Uint8Array, { form: string, text: string, ascii: string }>}
    */
   #texts = new WeakMap()
@@ -138,11 +138,13 @@ class Viewer extends View {
   render() {
     const { title, lead, notes = [], warning, actions = [], facts, history, trace, more } = this.message
     const parts = this.message.parts?.map(decompressed) ?? []
-    // A long history pushes the body off the screen.
+
+    // A long history pushes the body off the screen, so its beginning is also shown at the top.
     const body = parts.at(-1)
     const { decoded, json } = (body && this.#decoding(body)) ?? {}
-    const start =
+    const bodyPreview =
       history && body && (json && decoded?.state === 'decoded' ? preview(json) : preview(body.bytes, body.size))
+
     const close = () => this.dispatchEvent(new CustomEvent('close', { bubbles: true }))
     const button = (/** @type {Action} */ { name, label, run, isDangerous }) =>
       html`<button type="button" class="small ${isDangerous ? 'danger' : ''}" data-do=${name} @click=${run}>
@@ -158,7 +160,7 @@ class Viewer extends View {
                 <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${close}>×</button>
               </div>`
         }
-        ${start ? html`<p class="message-start" dir="auto" aria-hidden="true">${start}</p>` : ''}
+        ${bodyPreview ? html`<p class="message-start" dir="auto" aria-hidden="true">${bodyPreview}</p>` : ''}
         ${lead ? html`<p class="rate" data-lead>${lead}</p>` : ''} ${warning}
         ${notes.map((note) => html`<p class="note warn" data-note="content">${note}</p>`)}
         ${actions.length ? html`<div class="row">${actions.map(button)}</div>` : ''}
@@ -172,12 +174,14 @@ class Viewer extends View {
   }
 
   /**
-   * Undefined for text and numbers without a schema.
+   * Starts to decode a part with its schema, and returns the cached state of that. Returns undefined for a part that
+   * needs no decoding, such as text or a number without a schema.
    * @param {Part} part
    */
   #decoding({ bytes: data, stored, size = 0 }) {
     if (!data || !stored || stored.hasNoSchema) return undefined
     if (!mayBeEncoded(stored) && (forms(data, size > data.length)[0] !== 'hex' || asInteger(data))) return undefined
+
     const { version } = schemas
     if (this.#decodings.get(data)?.version !== version) {
       const decoding = { version }
@@ -203,13 +207,15 @@ class Viewer extends View {
         ${head('')}
         <p class="rate">${none}</p>
       </section>`
+
     const { decoded, json } = this.#decoding(part) ?? {}
     const isDecoded = decoded?.state === 'decoded'
     /** @type {import('./bytes.js').Shape[]} */
-    const possible = isDecoded ? ['json', 'hex'] : forms(raw, size > raw.length)
-    const form = possible.find((one) => one === this.chosen[name]) ?? possible[0]
+    const availableForms = isDecoded ? ['json', 'hex'] : forms(raw, size > raw.length)
+    const form = availableForms.find((one) => one === this.chosen[name]) ?? availableForms[0]
     const data = (isDecoded && form === 'json' && json) || raw
-    const whole = data === raw ? size : data.length
+    const fullSize = data === raw ? size : data.length
+
     if (this.#texts.get(data)?.form !== form)
       this.#texts.set(data, {
         form,
@@ -217,13 +223,14 @@ class Viewer extends View {
         ascii: form === 'hex' ? asAscii(data.subarray(0, SHOWN_BYTES)) : '',
       })
     const { text, ascii } = this.#texts.get(data) ?? {}
+
     const integer = !isDecoded && asInteger(raw)
     const shownBytes = Math.min(data.length, SHOWN_BYTES)
     return html`<section class="record-part" data-part=${name}>
       ${head(
         html`<div class="row middle forms">
           <span class="rate">${bytes(size)}</span>
-          ${possible.map(
+          ${availableForms.map(
             (one) =>
               html`<button
                 type="button"
@@ -256,7 +263,7 @@ class Viewer extends View {
       ><code>${text}</code>${ascii ? html`<code>${ascii}</code>` : ''}</pre>
       ${part.note ? html`<p class="rate" data-note="part">${part.note}</p>` : ''}
       ${integer ? html`<p class="rate">${t('messages.asInteger', { integer })}</p>` : ''}
-      ${whole > shownBytes ? html`<p class="rate">${t('records.cut', { shown: { bytes: shownBytes }, size: { bytes: whole } })}</p>` : ''}
+      ${fullSize > shownBytes ? html`<p class="rate">${t('records.cut', { shown: { bytes: shownBytes }, size: { bytes: fullSize } })}</p>` : ''}
       ${decoded && stored && !(integer && decoded.state === 'plain') ? schemaNote(decoded, stored.scopes) : ''}
       ${
         json && !isDecoded

@@ -21,7 +21,7 @@ import { route } from './route.js'
 
 /** @type {Record<string, string>} */
 const SIGNS = { commit: '✓', abort: '✕', poison: '!', tombstone: '∅' }
-/** What the legend explains while it is seen. */
+/** The kinds of cells that the legend explains whenever one is drawn. */
 const EXPLAINED = /** @type {const} */ ([
   'open',
   'lost',
@@ -36,16 +36,17 @@ const EXPLAINED = /** @type {const} */ ([
 ])
 
 /**
- * The place of an offset in a lane. A pinned record takes the first one.
- * @param {Partition} known
+ * Positions an element at an offset in a lane. A pinned record takes the first position.
+ * @param {Partition} partitionState
  * @param {number} offset
  */
-const at = ({ first, pinned }, offset) => css({ '--at': String(Math.max(0, offset - first) + (pinned ? 1 : 0)) })
+const positionAt = ({ first, pinned }, offset) =>
+  css({ '--at': String(Math.max(0, offset - first) + (pinned ? 1 : 0)) })
 
 /**
- * The broker in which a partition is drawn as a whole: its leader, or else the one that it waits for.
+ * The broker in which a partition gets its full lane: its leader, or else the broker that it waits for.
  * @param {Scene} scene
- * @param {Partition} known
+ * @param {Partition} partitionState
  */
 export function homeOf({ brokers }, { leader, ledBy, replicas }) {
   const isDown = (/** @type {Replica} */ { broker }) => brokers.find(({ id }) => id === broker)?.state !== 'running'
@@ -54,17 +55,17 @@ export function homeOf({ brokers }, { leader, ledBy, replicas }) {
 
 /**
  * @param {Scene} scene
- * @param {Partition} known
+ * @param {Partition} partitionState
  */
-const titleOf = ({ partitions }, known) =>
-  partitions.every(({ topic }) => topic === known.topic)
-    ? t('picture.partition', { partition: String(known.partition) })
-    : partitionName(known)
+const titleOf = ({ partitions }, partitionState) =>
+  partitions.every(({ topic }) => topic === partitionState.topic)
+    ? t('picture.partition', { partition: String(partitionState.partition) })
+    : partitionName(partitionState)
 
 /**
  * True if the topic has consumers, but no running one has the partition.
  * @param {Scene} scene
- * @param {Partition} known
+ * @param {Partition} partitionState
  */
 function isUnread({ clients }, { topic, partition }) {
   const members = clients.filter((client) => client.group !== null && client.topic === topic)
@@ -75,18 +76,19 @@ function isUnread({ clients }, { topic, partition }) {
 }
 
 /**
- * The sets of brokers between which all links are cut. A network that is not split has one.
+ * Groups the brokers into the sides of a network split, between which all links are cut. Without a split there is one.
  * @param {Scene} scene
  */
 export function sidesOf({ brokers, links }) {
   const cuts = new Set(links.flatMap(({ from, to, cut }) => (cut ? `${from} ${to}` : [])))
-  const left = new Set(brokers)
+  const unassigned = new Set(brokers)
   return brokers.flatMap((first) => {
-    if (!left.delete(first)) return []
+    if (!unassigned.delete(first)) return []
     const side = [first]
     for (const { id } of side)
-      for (const other of left)
-        if (!(cuts.has(`${id} ${other.id}`) && cuts.has(`${other.id} ${id}`)) && left.delete(other)) side.push(other)
+      for (const other of unassigned)
+        if (!(cuts.has(`${id} ${other.id}`) && cuts.has(`${other.id} ${id}`)) && unassigned.delete(other))
+          side.push(other)
     return [brokers.filter((one) => side.includes(one))]
   })
 }
@@ -110,24 +112,28 @@ export const brokerCards = (drawing) =>
 function brokerCard(drawing, broker) {
   const { scene, has, parts } = drawing
   const { id, state, isVoter, isController } = broker
-  const faulty = (/** @type {string} */ fault, /** @type {(link: Scene['links'][0]) => unknown} */ is) => {
-    const peers = scene.links.filter((link) => link.from === id && is(link)).map(({ to }) => to)
+  const faultTag = (/** @type {string} */ fault, /** @type {(link: Scene['links'][0]) => unknown} */ hasFault) => {
+    const peers = scene.links.filter((link) => link.from === id && hasFault(link)).map(({ to }) => to)
     return peers.length ? html`<em>${t(`picture.fault.${fault}`, { peers: peers.join(', ') })}</em>` : ''
   }
-  const held = scene.partitions.flatMap((known) =>
-    known.replicas.filter((replica) => replica.broker === id).map((replica) => ({ known, replica })),
+
+  const hosted = scene.partitions.flatMap((partitionState) =>
+    partitionState.replicas
+      .filter((replica) => replica.broker === id)
+      .map((replica) => ({ known: partitionState, replica })),
   )
-  const whole = held.filter(({ known }) => has('replicas') || homeOf(scene, known) === id)
-  const copies = has('copies') ? held.filter((one) => !whole.includes(one)) : []
+  const withLane = hosted.filter(({ known: partitionState }) => has('replicas') || homeOf(scene, partitionState) === id)
+  const copies = has('copies') ? hosted.filter((one) => !withLane.includes(one)) : []
+
   const role = isController ? t('picture.controller') : isVoter ? t('picture.voter') : ''
   const title = html`<b>${nodeName(id)}</b> ${has('quorum') ? html`<small>${role}</small>` : ''}
-    ${state === 'running' ? '' : html`<em>${t(`picture.state.${state}`)}</em>`} ${faulty('cut', ({ cut }) => cut)}
-    ${faulty('held', ({ held, cut }) => held && !cut)}
-    ${faulty('slow', ({ delayMs, lossPercent }) => delayMs || lossPercent)}`
+    ${state === 'running' ? '' : html`<em>${t(`picture.state.${state}`)}</em>`} ${faultTag('cut', ({ cut }) => cut)}
+    ${faultTag('held', ({ held, cut }) => held && !cut)}
+    ${faultTag('slow', ({ delayMs, lossPercent }) => delayMs || lossPercent)}`
   return html`<div class="pic-broker ${state}" data-broker=${id}>
     <div class="pic-top">${head(drawing, { kind: 'broker', id }, id, title)} ${parts.broker?.(broker)}</div>
     ${repeat(
-      whole,
+      withLane,
       ({ known }) => partitionName(known),
       ({ known, replica }) => lane(drawing, known, replica),
     )}
@@ -135,7 +141,7 @@ function brokerCard(drawing, broker) {
       copies.length
         ? html`<div class="pic-copies">
             <small>${t('picture.copies')}</small>
-            <div>${copies.map(({ known, replica }) => copy(known, replica))}</div>
+            <div>${copies.map(({ known, replica }) => followerCopy(known, replica))}</div>
           </div>`
         : ''
     }
@@ -143,19 +149,19 @@ function brokerCard(drawing, broker) {
 }
 
 /**
- * A follower's replica in small: a mark for each record.
- * @param {Partition} known
+ * A follower's replica in miniature, with a mark for each record.
+ * @param {Partition} partitionState
  * @param {Replica} replica
  */
-function copy(known, { broker, cells, end }) {
-  const name = partitionName(known)
+function followerCopy(partitionState, { broker, cells, end }) {
+  const name = partitionName(partitionState)
   return html`<span
-    class="pic-copy ${laneClass(known.partition)}"
+    class="pic-copy ${laneClass(partitionState.partition)}"
     role="img"
     aria-label=${t('picture.copy', { name, end })}
     data-lane="${broker}/${name}"
-    data-partition=${known.partition}
-    ><i class="pic-chip">${known.partition}</i
+    data-partition=${partitionState.partition}
+    ><i class="pic-chip">${partitionState.partition}</i
     ><span
       >${cells.map(({ record, state }) => html`<i class=${state} data-copied=${record ?? nothing}></i>`)}</span
     ></span
@@ -164,53 +170,58 @@ function copy(known, { broker, cells, end }) {
 
 /**
  * @param {Drawing} drawing
- * @param {Partition} known
+ * @param {Partition} partitionState
  * @param {Replica} replica
  */
-function lane(drawing, known, { broker, start, end, cells, segments }) {
+function lane(drawing, partitionState, { broker, start, end, cells, segments }) {
   const { scene, has } = drawing
-  const { topic, partition, leader, isr, first, highWatermark, committed, pinned } = known
+  const { topic, partition, leader, isr, first, highWatermark, committed, pinned } = partitionState
   const role =
     leader === broker ? 'leader' : leader === null ? 'leaderless' : isr.includes(broker) ? 'follower' : 'behind'
-  const isHome = homeOf(scene, known) === broker
-  const unread = isHome && isUnread(scene, known)
+  const isHome = homeOf(scene, partitionState) === broker
+  const unread = isHome && isUnread(scene, partitionState)
   const isDown = scene.brokers.find(({ id }) => id === broker)?.state === 'crashed'
-  const plain = leader === null ? 'unavailable' : unread ? 'unread' : ''
-  const remark = has('replicas') ? (role === 'behind' && isDown ? '' : role) : plain
+  const availability = leader === null ? 'unavailable' : unread ? 'unread' : ''
+  const remark = has('replicas') ? (role === 'behind' && isDown ? '' : role) : availability
   const earlier = scene.isLive ? 0 : Math.min(first, end) - start
+
   const commit = (/** @type {[string, number]} */ [group, offset]) =>
-    html`<i class="pic-commit ${offset < first ? 'earlier' : ''}" title="${group}: ${offset}" ${at(known, offset)}></i>`
-  const title = html`<b>${titleOf(scene, known)}</b>
+    html`<i
+      class="pic-commit ${offset < first ? 'earlier' : ''}"
+      title="${group}: ${offset}"
+      ${positionAt(partitionState, offset)}
+    ></i>`
+  const title = html`<b>${titleOf(scene, partitionState)}</b>
     <small
       >${remark && t(`picture.role.${remark}`)}
       ${earlier > 0 ? html`<span title=${t('picture.earlier', { count: earlier })}>◂${remark ? earlier : t('picture.more', { count: earlier })}</span>` : ''}</small
     >`
   return html`<div
     class="pic-lane ${role} ${unread ? 'unread' : ''} ${laneClass(partition)}"
-    data-lane="${broker}/${partitionName(known)}"
+    data-lane="${broker}/${partitionName(partitionState)}"
     data-partition=${partition}
   >
     ${head(drawing, { kind: 'partition', topic, partition }, null, title)}
     <div class="pic-cells">
-      ${pinned && isHome ? cellOf(drawing, known, pinned, css({ '--at': '0' }), 'pinned') : ''}
+      ${pinned && isHome ? cellOf(drawing, partitionState, pinned, css({ '--at': '0' }), 'pinned') : ''}
       ${repeat(
         cells,
         // Live lanes may have all new records at each drawing, so their elements are used again.
         ({ offset }, index) => (scene.isLive ? index : offset),
-        (cell) => cellOf(drawing, known, cell, at(known, cell.offset ?? first)),
+        (cell) => cellOf(drawing, partitionState, cell, positionAt(partitionState, cell.offset ?? first)),
       )}
-      ${has('segments') ? segments.filter((base) => base > first).map((base) => html`<i class="pic-segment" ${at(known, base)}></i>`) : ''}
-      ${role === 'leader' && has('watermark') ? html`<i class="pic-watermark" ${at(known, highWatermark)}></i>` : ''}
+      ${has('segments') ? segments.filter((base) => base > first).map((base) => html`<i class="pic-segment" ${positionAt(partitionState, base)}></i>`) : ''}
+      ${role === 'leader' && has('watermark') ? html`<i class="pic-watermark" ${positionAt(partitionState, highWatermark)}></i>` : ''}
       ${role === 'leader' && has('commits') ? Object.entries(committed).map(commit) : ''}
     </div>
-    ${isHome ? lagFlags(scene, known) : ''}
+    ${isHome ? lagFlags(scene, partitionState) : ''}
   </div>`
 }
 
 /**
  * How many records of a partition wait for each group that is behind. A single group needs no name.
  * @param {Scene} scene
- * @param {Partition} known
+ * @param {Partition} partitionState
  */
 function lagFlags({ lags = {} }, { behind = [] }) {
   if (!behind.length) return ''
@@ -238,23 +249,29 @@ function whoWaits({ awaitedBy = [] }) {
 
 /**
  * @param {Drawing} drawing
- * @param {Partition} known
+ * @param {Partition} partitionState
  * @param {Cell} cell
  * @param {unknown} place
  */
 function cellOf({ has, selection, caption }, { topic, partition }, cell, place, kind = '') {
   const { offset, state, record, number, key, label, isOwn, mark, awaitedBy, content = 'plain' } = cell
   const reading = state === 'committed' && awaitedBy && (awaitedBy.length ? 'waits' : 'read')
-  const said = !mark && reading === 'waits' ? whoWaits(cell) : t(`picture.cell.${mark ?? (reading || state)}`)
-  const title = offset === null ? said : t('picture.cell', { offset, state: said })
+  const stateText = !mark && reading === 'waits' ? whoWaits(cell) : t(`picture.cell.${mark ?? (reading || state)}`)
+  const title = offset === null ? stateText : t('picture.cell', { offset, state: stateText })
   const shown = typeof label === 'string' ? caption(label, key) : null
-  const asked = [has('offsets') && offset, has('keys') && key].filter((one) => one === 0 || one).join(' ')
-  const details = printable(asked) || shown?.field?.split('.').at(-1)
+  const layerText = [has('offsets') && offset, has('keys') && key].filter((one) => one === 0 || one).join(' ')
+  const details = printable(layerText) || shown?.field?.split('.').at(-1)
   const above = details ? html`<small dir="auto">${details}</small>` : ''
+
   if (record === undefined)
     return html`<span class="pic-cell marker" title=${title} ${place}>${above}${SIGNS[state]}</span>`
-  const open = route.shown.record
-  const isOpen = open?.topic === topic && open.partition === partition && open.offset === offset && state !== 'lost'
+
+  const openRecord = route.shown.record
+  const isOpen =
+    openRecord?.topic === topic &&
+    openRecord.partition === partition &&
+    openRecord.offset === offset &&
+    state !== 'lost'
   const text = shown?.text ?? (number === undefined ? String(offset) : `${SIGNS[content] ?? '#'}${number}`)
   return html`<button
     type="button"
@@ -276,7 +293,7 @@ function cellOf({ has, selection, caption }, { topic, partition }, cell, place, 
  */
 export function lostRecords(drawing) {
   const cells = drawing.scene.partitions.flatMap(
-    (known) => known.lost?.map((cell) => cellOf(drawing, known, cell, nothing)) ?? [],
+    (partitionState) => partitionState.lost?.map((cell) => cellOf(drawing, partitionState, cell, nothing)) ?? [],
   )
   if (!cells.length) return ''
   return html`<div class="pic-lost"><b>${t('picture.lost')}</b>${cells}</div>`
@@ -295,6 +312,7 @@ export function legend({ scene, has }) {
     html`<li>
       <i class="pic-cell ${SIGNS[state] ? 'marker' : state}">${SIGNS[state]}</i>${t(`picture.cell.${state}`)}
     </li>`
+
   const entries = [
     has('offsets') && html`<li>${term('offset', t('picture.legend.offset'))}</li>`,
     (has('replicas') || has('watermark')) && sample('pending'),

@@ -100,13 +100,13 @@ function receivedBy({ caption }, { name, topic, received = [] }) {
  */
 function ofProducer({ has }, { done, acks, fates = {}, hindrance }) {
   const counts = Object.entries(fates).filter(
-    ([fate]) => fate !== 'acked' && TONES[fate] && (has('acks') || fate !== 'waiting'),
+    ([outcome]) => outcome !== 'acked' && TONES[outcome] && (has('acks') || outcome !== 'waiting'),
   )
   if (has('acks') && acks !== 0) counts.unshift(['acked', (fates.acked ?? 0) + (fates.lost ?? 0)])
   return html`${has('acks') && acks !== undefined ? html`<small>acks=${acks === -1 ? 'all' : acks}</small>` : ''}
     <span class="pic-counts"
       ><small>${t('picture.count.sent', { count: done })}</small>
-      ${counts.map(([fate, count]) => html`<small class=${TONES[fate]}>${t(`picture.count.${fate}`, { count })}</small> `)}
+      ${counts.map(([outcome, count]) => html`<small class=${TONES[outcome]}>${t(`picture.count.${outcome}`, { count })}</small> `)}
       ${hindrance ? html`<small class="bad">${hindrance}</small>` : ''}</span
     >`
 }
@@ -116,15 +116,15 @@ function ofProducer({ has }, { done, acks, fates = {}, hindrance }) {
  * @param {Client} consumer
  */
 function ofConsumer({ scene }, { state, isForeign, partitions, working }) {
-  // Beside a single partition, its number would read as a count.
-  const shown = scene.partitions.length > 1 ? '' : 'hidden'
+  // Hide the number if there is only one partition, because it would read as a count.
+  const className = scene.partitions.length > 1 ? '' : 'hidden'
   const chips = partitions
     .slice(0, CHIPS_MAX)
     .map((index) => html`<i class="pic-chip ${laneClass(index)}">${index}</i> `)
   if (partitions.length > CHIPS_MAX) chips.push(html`<small>+${number(partitions.length - CHIPS_MAX)}</small>`)
   return html`${
     chips.length
-      ? html`<span class=${shown} title=${t('picture.reads')}
+      ? html`<span class=${className} title=${t('picture.reads')}
           ><span class="hidden">${t('picture.reads')}</span> ${chips}</span
         >`
       : state === 'running' && !isForeign

@@ -53,10 +53,10 @@ function setTabStop(picture) {
 const fitted = new WeakMap()
 
 /**
- * What a full list leaves out next: the oldest message that is done with, or else the last one that waits.
+ * The message that a full list hides next: the oldest finished one, or else the last one that waits.
  * @param {HTMLElement} list
  */
-function spareOf(list) {
+function nextToHide(list) {
   const shown = all(list, 'li:not([hidden])')
   const past = shown.filter((one) => one.matches('.past, .done'))
   return shown.length > 1 ? (past.find((one) => !one.matches('.own')) ?? past[0] ?? shown.at(-1)) : undefined
@@ -74,7 +74,7 @@ export function fitMessages(picture) {
   // All lists are measured before any is changed, so that each round computes the layout once.
   for (let lists = changed; lists.length;) {
     const full = lists.filter((list) => list.scrollHeight > list.clientHeight + 2)
-    lists = full.filter((list) => spareOf(list)?.toggleAttribute('hidden', true))
+    lists = full.filter((list) => nextToHide(list)?.toggleAttribute('hidden', true))
   }
   for (const list of changed) fitted.set(list, stateOf(list))
   setTabStop(picture)
@@ -95,8 +95,8 @@ export function keepFocus(picture) {
 }
 
 /**
- * A message must not move away between the two halves of a click. The result tells whether one is pressed, and the
- * picture is drawn when it is released.
+ * Keeps a message in place while it is being clicked. Returns a function that tells whether one is pressed, and redraws
+ * the picture when it is released.
  * @param {import('lit').LitElement} picture
  */
 export function watchPresses(picture) {
@@ -108,7 +108,7 @@ export function watchPresses(picture) {
   picture.addEventListener('pointerdown', ({ target, button }) => {
     isPressed = button === 0 && Boolean(/** @type {Element} */ (target).closest('[data-message]'))
   })
-  // The click follows in the same task.
+  // Release in a later task, because the click follows in the same one.
   for (const type of ['pointerup', 'pointercancel', 'pointerleave'])
     picture.addEventListener(type, () => isPressed && setTimeout(release))
   return () => isPressed

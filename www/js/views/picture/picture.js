@@ -48,8 +48,8 @@ export class Picture extends View {
   static properties = Object.fromEntries(
     ['scene', 'layers', 'parts', 'flights', 'selection'].map((name) => [name, { attribute: false }]),
   )
-  #sizes = new ResizeObserver(() => this.#measure())
-  #room = 0
+  #resizeObserver = new ResizeObserver(() => this.#measure())
+  #cellsPerLane = 0
   #caption = captionAmong([])
   #restoreFocus = () => {}
   #isPressed = watchPresses(this)
@@ -71,8 +71,8 @@ export class Picture extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    this.#sizes.observe(this)
-    this.own(() => this.#sizes.disconnect())
+    this.#resizeObserver.observe(this)
+    this.own(() => this.#resizeObserver.disconnect())
     this.own(route.onChange(() => this.requestUpdate()))
   }
 
@@ -101,14 +101,14 @@ export class Picture extends View {
     }
     const groups = [...new Set(scene.clients.flatMap(({ group }) => group ?? []))]
     const hasGroups = groups.length > 0 || parts.groups || parts.consumers
-    const kinds = {
+    const classes = {
       live: scene.isLive,
       counted: has('acks'),
       wide: has('keys') && has('offsets'),
       unconsumed: !hasGroups,
     }
     return html`<div
-      class="pic ${Object.entries(kinds)
+      class="pic ${Object.entries(classes)
         .flatMap(([name, is]) => (is ? name : []))
         .join(' ')}"
       ${css({ '--height': String(this.#height(groups.length)) })}
@@ -172,7 +172,7 @@ export class Picture extends View {
   }
 
   /**
-   * About how high the picture is, in em. The type is as large as lets it fit the window.
+   * The picture's approximate height, in em. The font is made as large as still lets that height fit the window.
    * @param {number} groups
    */
   #height(groups) {
@@ -180,26 +180,29 @@ export class Picture extends View {
     const hasReplicas = this.layers.includes('replicas')
     const hasCopies = this.layers.includes('copies')
     const lanes = hasReplicas ? partitions.flatMap(({ replicas }) => replicas).length : partitions.length
-    const lost = partitions.some(({ lost }) => lost?.length) ? 3.1 : 0
-    const cuts = sidesOf(this.scene).slice(1).length * 1.8
-    const middle = brokers.length * (hasCopies && !hasReplicas ? 5.6 : 3.7) + lanes * 2.8 + lost + cuts
-    const legend = this.layers.some((layer) => !['copies', 'keys', 'acks', 'quorum'].includes(layer)) ? 2 : 0
-    const right =
+    const lostHeight = partitions.some(({ lost: lostHeight }) => lostHeight?.length) ? 3.1 : 0
+    const cutsHeight = sidesOf(this.scene).slice(1).length * 1.8
+    const brokersHeight =
+      brokers.length * (hasCopies && !hasReplicas ? 5.6 : 3.7) + lanes * 2.8 + lostHeight + cutsHeight
+    const legendHeight = this.layers.some((layer) => !['copies', 'keys', 'acks', 'quorum'].includes(layer)) ? 2 : 0
+    const groupsHeight =
       groups * (this.scene.isLive ? 4.6 : 3.4) +
       clients.filter(({ group }) => group !== null).length * 6.6 +
       (this.parts.groups ? 3 : 0)
-    return Math.max(middle, right) + 3 + legend
+    return Math.max(brokersHeight, groupsHeight) + 3 + legendHeight
   }
 
   #measure() {
     const [lines, flights, cells] = ['.pic-lines', '.pic-flights', '.pic-cells'].map((part) => this.querySelector(part))
     if (!(this.isConnected && lines instanceof SVGElement && flights instanceof HTMLElement)) return
+
     if (cells?.clientWidth) {
       const style = getComputedStyle(cells)
       const cellPx = parseFloat(style.getPropertyValue('--cell')) * parseFloat(style.fontSize)
       const room = Math.max(2, Math.floor(cells.clientWidth / cellPx))
-      if (room && room !== this.#room) this.#emit('room', (this.#room = room))
+      if (room && room !== this.#cellsPerLane) this.#emit('room', (this.#cellsPerLane = room))
     }
+
     fitMessages(this)
     drawLines(this, lines, linesOf(this.scene, route.shown.record))
     drawFlights(

@@ -1,4 +1,4 @@
-// The form from which the user sends messages. Its field is free again at once, so that several may wait together.
+// The form from which the user sends messages. Its field is cleared at once, so several messages may be under way.
 import { html } from 'lit'
 import { until } from 'lit/directives/until.js'
 import { app } from '../../app.js'
@@ -27,19 +27,19 @@ export class Composer {
   #unsent = new Set()
 
   /**
-   * The failed ones for which the field was not free.
+   * The failed drafts that could not be put back into the field, because it was in use.
    * @type {Draft[]}
    */
   #failed = []
 
   /** @type {() => string} */
   #error = () => ''
-  /** Ends the note on the wait, when no message is left. */
+  /** Removes the note about waiting, once no message is left. */
   #endWait = () => {}
   #abort = new AbortController()
 
   /**
-   * Rejects at Cancel.
+   * A promise that rejects when the user cancels.
    * @type {Promise<never>}
    */
   #cancelled = new Promise(() => {})
@@ -63,7 +63,7 @@ export class Composer {
   }
 
   /**
-   * Only `submit` sends: the Enter that ends a composition of an input method does not cause it.
+   * Handles `submit`. The Enter key is not handled itself, because it also ends an input method's composition.
    * @param {Event} event
    */
   #submit(event) {
@@ -85,7 +85,7 @@ export class Composer {
     this.#error = () => ''
     if (this.#unsent.add(draft).size === 1) this.#showWait()
     const { signal } = this.#abort
-    // A paused page would not show it.
+    // Resume the page, since a paused one would not show the message.
     app.store.pause(false)
     try {
       const prepare = () => this.#host.prepare(signal)
@@ -119,7 +119,7 @@ export class Composer {
     this.#host.requestUpdate()
   }
 
-  /** Its code is loaded only if the cluster has schemas. */
+  /** The warning about sending plain text to a topic with a schema. Its code is loaded only if there are schemas. */
   async #schemaWarning() {
     const { plainWarning } = await import('../schemas/plain-warning.js')
     return plainWarning(this.#host.topic, { value: true })

@@ -34,7 +34,7 @@ export function controlBroker(action, id) {
 }
 
 /**
- * One button for both, so that it keeps the focus.
+ * One button for both Kill and Start, so that it keeps the focus when the broker's state changes.
  * @param {import('../../lab/types.js').Broker} broker
  */
 export function brokerButton({ id }) {
@@ -64,7 +64,7 @@ export function controlGroup(action, group, topic) {
 }
 
 /**
- * One button for both, so that it keeps the focus.
+ * One button for both Stop and Start, so that it keeps the focus when the group's state changes.
  * @param {string} group
  * @param {string} topic
  * @param {(action: 'stop' | 'start') => void} act
@@ -111,9 +111,9 @@ export function clientButtons(topic, id, done) {
 }
 
 /**
- * A group that no member is in, so that a new one gets all partitions.
+ * The name of a group without members, so that a new member gets all partitions.
  * @param {string} topic
- * @param {boolean} isNew it must not have read the topic, so that it begins with the first message
+ * @param {boolean} isNew true if the group must not have read the topic, so that it begins with the first message
  */
 export function freeGroup(topic, isNew) {
   for (let number = 1; ; number++) {

@@ -54,7 +54,7 @@ export class Follower {
    * Call it after each drawing. It scrolls to each card only once, so the user can scroll away.
    * @param {Subject} subject
    * @param {Playback} playback
-   * @param {boolean} isTyping the field must stay where it is then
+   * @param {boolean} isTyping true while the user types, so that the field must stay where it is
    */
   follow(subject, playback, isTyping) {
     const selector = selectorOf(subject, playback)

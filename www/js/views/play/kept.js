@@ -14,7 +14,7 @@ import { Tail } from './tail.js'
  * @property {string} topic
  * @property {number} partition
  * @property {number} offset
- * @property {number} print tells the message from another record that has got its offset
+ * @property {number} print a fingerprint that tells the message from another record with the same offset
  */
 
 const POLL_MS = 100
@@ -24,13 +24,13 @@ const READS_MAX = 3
 
 const saved = new Saved('sent')
 /**
- * By topic.
+ * The restoring of the user's messages, by topic.
  * @type {Map<string, Promise<void>>}
  */
 const restoring = new Map()
 
 /** @returns {SavedPosition[]} */
-function savedPlaces() {
+function savedPositions() {
   if (!saved.isShared) return []
   return saved.intact(saved.read()?.messages, ({ topic, partition, offset, print }) => {
     if (typeof topic !== 'string' || ![partition, offset, print].every(Number.isSafeInteger)) throw new TypeError()
@@ -39,16 +39,16 @@ function savedPlaces() {
 }
 
 /** What the user has sent before this page was loaded. */
-const earlier = savedPlaces()
+const earlier = savedPositions()
 
 /** @param {import('./messages.js').Message} message */
 export function savePlace({ topic, partition, offset, label }) {
   const place = { topic, partition, offset, print: fingerprint({ value: label }) }
-  if (saved.isShared) saved.write({ messages: [...savedPlaces(), place].slice(-MESSAGES_MAX) })
+  if (saved.isShared) saved.write({ messages: [...savedPositions(), place].slice(-MESSAGES_MAX) })
 }
 
 /**
- * A leader that has just started serves its last records only when its followers have reported.
+ * True if the leader serves all its records. One that has just started waits for its followers' reports to do so.
  * @param {import('../../state/sources.js').PartitionState} partition
  */
 function isServed({ leader, progress }) {
@@ -71,8 +71,8 @@ async function untilServed(topic) {
  * @param {SavedPosition} place
  */
 async function labelAt({ topic, partition, offset }) {
-  const known = app.store.sources.partitions(topic)[partition]
-  if (!known || offset < startOf(known) || offset >= endOf(known)) return undefined
+  const state = app.store.sources.partitions(topic)[partition]
+  if (!state || offset < startOf(state) || offset >= endOf(state)) return undefined
 
   const tail = new Tail(topic, partition)
   for (let reads = 0; reads < READS_MAX; reads++) {
@@ -97,7 +97,7 @@ async function readBack(topic) {
 }
 
 /**
- * Marks those of the user's earlier messages that the brokers still have.
+ * Restores the user's messages from before the reload, as far as the brokers still have them.
  * @param {string} topic
  */
 export function restoreMessages(topic) {

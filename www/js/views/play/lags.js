@@ -7,7 +7,7 @@ import { isActive, servicesIn } from '../../work/members.js'
 /**
  * @typedef {import('../../state/sources.js').PartitionState} PartitionState
  * @typedef {object} Progress
- * @property {(number | null)[]} positions by partition: where the group would go on after a restart; null if unknown
+ * @property {(number | null)[]} positions by partition: where the group would resume after a restart; null if unknown
  * @property {number[]} lags by partition; 0 if unknown
  * @property {number | null} total null if no position is known
  * @property {number} uncounted the records of the partitions without a position
@@ -22,18 +22,18 @@ export const startOf = ({ leader, ledBy, progress }) => progress[leader ?? ledBy
  * @param {PartitionState[]} partitions
  */
 function positionsOf(group, topic, partitions) {
-  const known = app.store.model.groups.get(group)
+  const groupState = app.store.model.groups.get(group)
   // After a reload, the coordinator reports its groups a moment later.
-  if (!known) return partitions.map(() => null)
+  if (!groupState) return partitions.map(() => null)
 
   const services = /** @type {import('../../work/types.js').KafkaService[]} */ (servicesIn(group))
   const readsFromStart =
-    known.kind !== 'share' && services.length > 0 && services.every(({ options }) => options.fromBeginning)
+    groupState.kind !== 'share' && services.length > 0 && services.every(({ options }) => options.fromBeginning)
 
   return partitions.map((partition, index) => {
-    const place = `${topic}-${index}`
-    const shared = known.shared[place]
-    const offset = shared ? shared.start + shared.finished : known.committed[place]
+    const partitionKey = `${topic}-${index}`
+    const shared = groupState.shared[partitionKey]
+    const offset = shared ? shared.start + shared.finished : groupState.committed[partitionKey]
     return offset === undefined && !readsFromStart ? null : Math.max(offset ?? 0, startOf(partition))
   })
 }
@@ -69,8 +69,8 @@ export function progressOf(group, topic, drawnEnd = () => Infinity) {
  * @param {string} topic
  */
 export function hasCommitted(group, topic) {
-  const places = Object.keys(app.store.model.groups.get(group)?.committed ?? {})
-  return places.some((place) => place.slice(0, place.lastIndexOf('-')) === topic)
+  const partitionKeys = Object.keys(app.store.model.groups.get(group)?.committed ?? {})
+  return partitionKeys.some((place) => place.slice(0, place.lastIndexOf('-')) === topic)
 }
 
 /**
@@ -93,13 +93,13 @@ export const consumersIn = (group, topic) =>
  * @param {string} topic
  */
 export function hasOtherMembers(group, topic) {
-  const own = consumersIn(group, topic).map(({ name }) => name)
-  return app.store.model.groups.get(group)?.members.some(({ clientId }) => !own.includes(clientId)) ?? false
+  const localNames = consumersIn(group, topic).map(({ name }) => name)
+  return app.store.model.groups.get(group)?.members.some(({ clientId }) => !localNames.includes(clientId)) ?? false
 }
 
 /**
- * True if all consumers of a group are this tab's, so that the page knows what it reads. Of others it knows only the
- * commits.
+ * True if all consumers of a group are this tab's, so that the page knows what the group reads. Of other consumers it
+ * knows only the commits.
  * @param {string} group
  * @param {string} topic
  */

@@ -21,36 +21,36 @@ export const MESSAGES_MAX = 50
 const EARLY_MAX = 1000
 
 /**
- * The acknowledged ones, oldest first.
+ * The acknowledged messages, oldest first.
  * @type {Message[]}
  */
 let messages = []
 /**
- * When each send that is not answered began.
+ * The sends that are not answered yet, each with its start time.
  * @type {Set<{ at: number }>}
  */
-const open = new Set()
+const inFlight = new Set()
 /**
- * A consumer may get a message before its producer learns the offset.
+ * The deliveries during an unanswered send. A consumer may get a message before its producer learns the offset.
  * @type {Parameters<typeof match>[]}
  */
-let early = []
+let earlyDeliveries = []
 /**
  * The last send, unless it is acknowledged.
  * @type {{ at: number, topic: string, label: string, hasFailed: boolean } | null}
  */
-let last = null
+let lastUnacked = null
 /** @type {import('../../../sdk/index.js').Producer | null} */
 let producer = null
 /** How many messages without a key have gone to topics with several partitions. */
-let keyless = 0
+let keylessCount = 0
 
 onDelivery.add((member, delivery) => {
   const order = member.arrivals.at(-1)?.order ?? 0
-  if (open.size && early.push([member, delivery, order]) > EARLY_MAX) early.shift()
+  if (inFlight.size && earlyDeliveries.push([member, delivery, order]) > EARLY_MAX) earlyDeliveries.shift()
   match(member, delivery, order)
 })
-atRewind.add(() => ([messages, producer, last] = [[], null, null]))
+atRewind.add(() => ([messages, producer, lastUnacked] = [[], null, null]))
 app.source.subscribe((event) => {
   if (event.type === 'topicDeleted' || event.type === 'topicEmptied')
     messages = messages.filter(({ topic }) => topic !== event.topic)
@@ -64,7 +64,7 @@ app.source.subscribe((event) => {
 function match(member, { topic, partition, from, to, labels }, lastOrder) {
   for (const { arrivals, offset, ...sent } of messages) {
     if (sent.topic !== topic || sent.partition !== partition || offset < from || offset >= to) continue
-    // A receipt for a long batch has only its last values. An earlier record stands just before those.
+    // A receipt for a long batch has only its last values, so an earlier record is ordered just before those.
     const order = lastOrder - Math.min(to - 1 - offset, labels.length - 0.5)
     if (!arrivals.has(member))
       arrivals.set(member, { topic, partition, offset, label: labels.at(offset - to) ?? sent.label, order })
@@ -76,16 +76,16 @@ export const messagesTo = (topic) => messages.filter((message) => message.topic 
 
 /**
  * Adds messages from before a reload.
- * @param {Omit<Arrival, 'order'>[]} found
+ * @param {Omit<Arrival, 'order'>[]} restored
  */
-export function restore(found) {
+export function restore(restored) {
   /** @type {Message[]} */
-  const earlier = found.map((one) => ({ ...one, arrivals: new Map(), stage: 'copied', leader: null, followers: [] }))
+  const earlier = restored.map((one) => ({ ...one, arrivals: new Map(), stage: 'copied', leader: null, followers: [] }))
   messages = [...earlier, ...messages].slice(-MESSAGES_MAX)
 }
 
 /**
- * Takes back a message whose offset another record has now.
+ * Marks a message as lost and drops it, because another record now has its offset.
  * @param {Message} lost
  */
 export function forget(lost) {
@@ -97,13 +97,13 @@ export function forget(lost) {
  * The user's last message, if it was sent to this topic and is not acknowledged.
  * @param {string} topic
  */
-export const unacknowledged = (topic) => (last?.topic === topic ? last : null)
+export const unacknowledged = (topic) => (lastUnacked?.topic === topic ? lastUnacked : null)
 
 /**
  * True while a send that began in the last `ms` is not answered.
  * @param {number} ms
  */
-export const isSending = (ms) => [...open].some(({ at }) => performance.now() - at < ms)
+export const isSending = (ms) => [...inFlight].some(({ at }) => performance.now() - at < ms)
 
 export const waiting = () => producer?.waiting() ?? null
 
@@ -114,26 +114,27 @@ export function cancel() {
 }
 
 /**
- * Resolves with null if the acknowledgement names no offset, as for a batch that was sent twice.
+ * Sends a message. Resolves with null if the acknowledgement has no offset, as for a batch that was sent twice.
  * @param {string} topic
  * @param {string} key none if empty
  * @param {string} value
  * @param {boolean} isTraced
  */
 export async function send(topic, key, value, isTraced = needsTrace(kafkaServices().list())) {
-  /** @type {typeof last} */
+  /** @type {typeof lastUnacked} */
   const sending = { at: performance.now(), topic, label: labelOf(value), hasFailed: false }
-  last = sending
-  open.add(sending)
+  lastUnacked = sending
+  inFlight.add(sending)
   try {
-    // The default stays with one partition until a batch is full, so a second consumer would get nothing that is typed.
+    // The default partitioner sticks to one partition until a batch is full, so a second consumer would get nothing.
     producer ??= app.source
       .kafka({ clientId: 'page', requestTimeout: REQUEST_TIMEOUT_MS })
       .producer({ createPartitioner: Partitioners.RoundRobinPartitioner })
     const headers = isTraced ? { traceparent: newTraceparent() } : undefined
     const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ key: key || null, value, headers }] })
     if (headers) kafkaServices().typed({ kind: 'topic', name: topic }, headers.traceparent)
-    if (last === sending) last = null
+    if (lastUnacked === sending) lastUnacked = null
+
     const offset = Number(baseOffset)
     if (!(offset >= 0)) return null
     /** @type {Message} */
@@ -141,14 +142,14 @@ export async function send(topic, key, value, isTraced = needsTrace(kafkaService
       ...{ topic, partition, offset, label: labelOf(value) },
       ...{ arrivals: new Map(), stage: 'acked', leader: null, followers: [] },
     }
-    // The second one is the first that is seen to take turns.
-    if (!key && app.store.sources.partitions(topic).length > 1) message.showsTurns = ++keyless === 2
+    // The second keyless message is the first that shows round robin, so its sentence explains that.
+    if (!key && app.store.sources.partitions(topic).length > 1) message.showsTurns = ++keylessCount === 2
     messages = [...messages, message].slice(-MESSAGES_MAX)
-    for (const delivered of early) match(...delivered)
+    for (const delivered of earlyDeliveries) match(...delivered)
     return message
   } finally {
-    sending.hasFailed = last === sending
-    open.delete(sending)
-    if (!open.size) early = []
+    sending.hasFailed = lastUnacked === sending
+    inFlight.delete(sending)
+    if (!inFlight.size) earlyDeliveries = []
   }
 }

@@ -64,36 +64,36 @@ class Play extends View {
    * The partitions that each broker leads; null while it is down.
    * @type {Map<number, number[] | null>}
    */
-  #leading = new Map()
+  #ledPartitions = new Map()
 
   /**
-   * The topics that have had a consumer. One that the user has removed is not put back.
+   * The topics that have had a consumer. Play adds no consumer to them unasked, as the user may have removed it.
    * @type {Set<string>}
    */
-  #consumed = new Set()
+  #consumedTopics = new Set()
 
-  /** What was shown before a reload, until a broker reports that topic. */
+  /** The topic that was shown before a reload. Play returns to it as soon as a broker reports it. */
   #lastShown = app.store.selectedTopic ? '' : kafkaRegistry().shown
 
   /**
-   * A sentence that stands while nothing else is the subject.
+   * A sentence to show while there is no subject, which is the event that the sentence under the picture describes.
    * @type {(() => string) | null}
    */
   #hint = null
 
-  /** True while the hint says what to try, so that the tour must not say something else. */
+  /** True while a preset's hint says what to try. The tour then suggests no next step of its own. */
   #hasPreset = false
 
   /**
    * The subject after a reload, until the user does something.
    * @type {(import('./sentence.js').Subject & { kind: 'kept' }) | null}
    */
-  #kept = null
+  #reloadSubject = null
 
   /** The positions of the groups at the last drawing. */
   #positions = ''
   #timer = { id: 0, due: Infinity }
-  /** A record must not move away between the two halves of a click. */
+  /** True while the pointer is down on a record. Drawing waits, so that the record stays in place for the click. */
   #isPressed = false
 
   constructor() {
@@ -107,9 +107,10 @@ class Play extends View {
     this.selection = null
     /** @type {Layer[]} */
     this.layers = host?.mode === 'devtools' ? ['commits'] : ['copies', ...layersIn(route().query)]
+
     for (const type of ['pointerdown', 'pointerup', 'pointercancel', 'pointerleave'])
       this.addEventListener(type, ({ target }) => {
-        if (this.#isPressed) this.#changed()
+        if (this.#isPressed) this.#scheduleDraw()
         this.#isPressed = type === 'pointerdown' && !!(/** @type {Element} */ (target).closest('.pic-cell'))
       })
     this.addEventListener('click', (event) => {
@@ -119,46 +120,50 @@ class Play extends View {
     this.addEventListener('preset', (event) => {
       const { topic = '', hint } = /** @type {CustomEvent<import('../presets/menu.js').AppliedPreset>} */ (event).detail
       this.choose(topic)
-      this.#say(hint)
+      this.#showHint(hint)
       this.#hasPreset = true
     })
-    this.addEventListener('keydown', ({ key }) => key === 'Escape' && this.selection && this.#close())
-    if (this.#lastShown && restartsFromDisk()) this.#askWhatIsKept(this.#lastShown)
+    this.addEventListener('keydown', ({ key }) => key === 'Escape' && this.selection && this.#closeMenu())
+    if (this.#lastShown && restartsFromDisk()) this.#countRestoredRecords(this.#lastShown)
   }
 
   connectedCallback() {
     super.connectedCallback()
-    const changed = () => void (app.store.paused || this.#changed(this.#playback.isDemoArriving ? 0 : EVERY_MS))
-    const shown = () => this.#show(this.topic)
-    document.addEventListener('visibilitychange', shown)
-    this.own(() => document.removeEventListener('visibilitychange', shown))
+    const changed = () => void (app.store.paused || this.#scheduleDraw(this.#playback.isDemoArriving ? 0 : EVERY_MS))
+    const onVisibilityChange = () => this.#showTopic(this.topic)
+    document.addEventListener('visibilitychange', onVisibilityChange)
+    this.own(() => document.removeEventListener('visibilitychange', onVisibilityChange))
+
     this.own(app.store.watch(['brokers', 'topics', 'progress', 'groups', 'links', 'page'], changed))
     // Fetches are frequent, so they are drawn once a second, and only where they show.
     const showsFetches = () =>
       this.layers.includes('commits') || hasForeignMembers() || foreignProducers(this.topic).length
     this.own(app.store.watch(['lags'], () => showsFetches() && changed()))
-    const committed = () => this.#positions !== this.#ownPositions() && changed()
-    this.own(app.store.watch(['commits'], committed, { everyMs: EVERY_MS }))
+    const onCommit = () => this.#positions !== this.#localGroupPositions() && changed()
+    this.own(app.store.watch(['commits'], onCommit, { everyMs: EVERY_MS }))
     this.own(members.onMembers(changed))
-    this.own(schemas.onChange(() => this.#changed()))
+    this.own(schemas.onChange(() => this.#scheduleDraw()))
     this.own(app.demo.onChange(() => this.requestUpdate()))
     // The demo's clients connect through this thread, so a drawing for each step of their start would hold them up.
-    this.own(kafkaServices().onChange(() => (this.#playback.awaitsDemo ? this.#changed() : this.requestUpdate())))
-    this.own(app.source.subscribe((event) => this.#heard(event)))
+    this.own(kafkaServices().onChange(() => (this.#playback.awaitsDemo ? this.#scheduleDraw() : this.requestUpdate())))
+    this.own(app.source.subscribe((event) => this.#onClusterEvent(event)))
+
     /** @type {Playback['noteDelivery']} */
-    const delivered = (member, delivery) => {
+    const onDelivery = (member, delivery) => {
       this.#playback.noteDelivery(member, delivery)
       changed()
     }
-    members.onDelivery.add(delivered)
+    members.onDelivery.add(onDelivery)
     this.own(() => {
-      members.onDelivery.delete(delivered)
+      members.onDelivery.delete(onDelivery)
       this.#chooser.leave()
       this.#lastShown = ''
-      this.#kept = null
+      this.#reloadSubject = null
     })
+
     this.#subject = null
-    this.#show(app.store.model.topics.has(this.param) ? this.param : this.#chooser.preferred())
+    this.#showTopic(app.store.model.topics.has(this.param) ? this.param : this.#chooser.preferred())
+
     // An iframe must not take the focus, and a touch screen's keyboard would hide the picture. The shell focuses first.
     if (window === top && this.matches('main > *') && matchMedia('(pointer: fine)').matches)
       setTimeout(
@@ -176,26 +181,29 @@ class Play extends View {
     const { topics } = app.store.model
     const topic =
       [this.param, this.#lastShown, this.topic].find((name) => topics.has(name)) ?? this.#chooser.preferred()
-    if (topic !== this.topic) this.#show(topic)
+    if (topic !== this.topic) this.#showTopic(topic)
     if (this.matches('main > *')) played.layers = this.layers
   }
 
   render() {
     const { topic, room } = this
     const { sources } = app.store
-    const all = sources.partitions(topic)
-    const from = Math.max(0, Math.min(this.from, all.length - PARTITIONS_MAX))
-    const shown = [...all.entries()].slice(from, from + PARTITIONS_MAX)
-    this.#note(all)
-    this.#positions = this.#ownPositions()
+    const partitions = sources.partitions(topic)
+    const from = Math.max(0, Math.min(this.from, partitions.length - PARTITIONS_MAX))
+    const shown = [...partitions.entries()].slice(from, from + PARTITIONS_MAX)
+
+    this.#trackLeadersAndRebalances(partitions)
+    this.#positions = this.#localGroupPositions()
     if (!app.store.paused || this.#playback.lanes.size !== shown.length || !this.#playback.lanes.has(from))
       this.#playback.advance(shown, room)
+
     const silence = sources.controller() ?? shown.find(([, one]) => one.silence)?.[1].silence ?? null
     const scene = { ...sceneOf(this.#playback, shown, room), silence: lastKnown(silence) }
     const isMissing = topic && this.param && this.param !== topic && !app.store.model.topics.has(this.param)
     const subject = this.#subject ?? (isMissing ? { kind: 'missing', topic: this.param } : null)
-    const kept = !topic || topic === this.#kept?.topic ? this.#kept : null
+    const kept = !topic || topic === this.#reloadSubject?.topic ? this.#reloadSubject : null
     const isMoving = this.#subject?.kind === 'message' && this.#subject.message.stage !== 'copied'
+
     return html`${this.matches('main > *') ? html`<h1 class="hidden">${t('nav.play')}</h1>` : ''}
       <div class="play-more">
         ${this.matches('main > *') ? playBar('kafka') : ''}
@@ -211,7 +219,7 @@ class Play extends View {
         ?data-arrived=${scene.clients.some(({ received }) => received?.length)}
         .scene=${scene}
         .layers=${this.layers}
-        .parts=${this.#parts(from, all.length)}
+        .parts=${this.#parts(from, partitions.length)}
         .selection=${this.selection}
         @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => showBroker(detail)}
         @room=${(/** @type {CustomEvent<number>} */ { detail }) => (this.room = detail)}
@@ -236,7 +244,7 @@ class Play extends View {
   }
 
   /** The positions of the groups that this tab has consumers in, as a text to compare. */
-  #ownPositions() {
+  #localGroupPositions() {
     return JSON.stringify(ownGroups(this.topic).map((group) => progressOf(group, this.topic).positions))
   }
 
@@ -255,12 +263,12 @@ class Play extends View {
   }
 
   /** @param {string} topic */
-  async #askWhatIsKept(topic) {
+  async #countRestoredRecords(topic) {
     if (isDone('send')) markDone('reload')
-    this.#kept = { kind: 'kept', topic, count: null, isExact: true }
+    this.#reloadSubject = { kind: 'kept', topic, count: null, isExact: true }
 
     const answer = await countKept(topic).catch(() => null)
-    this.#kept = this.#kept && answer?.count ? { ...this.#kept, ...answer } : null
+    this.#reloadSubject = this.#reloadSubject && answer?.count ? { ...this.#reloadSubject, ...answer } : null
     this.requestUpdate()
   }
 
@@ -271,25 +279,27 @@ class Play extends View {
    */
   #parts(from, count) {
     const { topic, selection } = this
-    const own = clientsOf(topic).filter(({ member }) => member)
+    const consumers = clientsOf(topic).filter(({ member }) => member)
+
     /**
      * @param {string} action
      * @param {string} text
      * @param {() => string} group
      * @param {string} label
      */
-    const adds = (action, text, group, label) =>
+    const addButton = (action, text, group, label) =>
       html`<button
         type="button"
         class="quiet"
         data-do=${action}
         aria-label=${label}
-        title=${own.length < CONSUMERS_MAX ? label : t('play.consumersMax', { max: CONSUMERS_MAX })}
-        ?disabled=${own.length >= CONSUMERS_MAX}
+        title=${consumers.length < CONSUMERS_MAX ? label : t('play.consumersMax', { max: CONSUMERS_MAX })}
+        ?disabled=${consumers.length >= CONSUMERS_MAX}
         @click=${() => this.#addConsumer(group(), label)}
       >
         + ${text}
       </button>`
+
     return {
       producers: () =>
         html`${this.#composer.view()}
@@ -303,10 +313,11 @@ class Play extends View {
       group: (name) =>
         html`<div class="play-group">
           ${groupButton(name, topic, (action) => this.#controlGroup(action, name))}
-          ${adds('add-consumer', t('play.consumer'), () => name, t('play.addConsumerTo', { group: name }))}
+          ${addButton('add-consumer', t('play.consumer'), () => name, t('play.addConsumerTo', { group: name }))}
         </div>`,
       consumers: () =>
-        topic && adds('add-group', t('picture.group'), () => freeGroup(topic, true), t('play.addGroup', { topic })),
+        topic &&
+        addButton('add-group', t('picture.group'), () => freeGroup(topic, true), t('play.addGroup', { topic })),
       client: ({ id = '', name, group, isForeign }) => {
         if (isForeign && group === null) return ''
         const isOpen = selection?.kind === 'client' && selection.name === id
@@ -316,11 +327,11 @@ class Play extends View {
             data-menu=${id}
             aria-label=${t('play.actions', { name })}
             aria-expanded=${isOpen}
-            @click=${() => this.#pick({ kind: 'client', name: id })}
+            @click=${() => this.#toggleMenu({ kind: 'client', name: id })}
           >
             ⋯
           </button>
-          ${isOpen ? clientButtons(topic, id, (client, action) => this.#acted(client, action)) : ''}`
+          ${isOpen ? clientButtons(topic, id, (client, action) => this.#onClientAction(client, action)) : ''}`
       },
     }
   }
@@ -345,20 +356,20 @@ class Play extends View {
 
   /**
    * @param {import('../../services/types.js').Draft | undefined} service
-   * @param {string} sentence its key
+   * @param {string} sentenceKey the i18n key of the hint to show afterwards
    */
-  async #edit(service, sentence) {
+  async #edit(service, sentenceKey) {
     const edited = await editService({
       broker: 'kafka',
       service,
       role: service?.inputs?.length ? 'consumer' : 'producer',
     })
-    if (edited) this.#say(() => t(sentence, { name: edited.name }))
+    if (edited) this.#showHint(() => t(sentenceKey, { name: edited.name }))
   }
 
   /** @param {() => string} hint */
-  #say(hint) {
-    this.#subject = this.#kept = null
+  #showHint(hint) {
+    this.#subject = this.#reloadSubject = null
     this.#hint = hint
     this.#hasPreset = false
     this.requestUpdate()
@@ -368,19 +379,21 @@ class Play extends View {
     const { demo, source, store } = app
     if (demo.isElsewhere && this.topic === demo.topic && !members.isActive(demo))
       return html`<p class="play-demo hint" data-demo="elsewhere">${t('demo.elsewhere')}</p>`
-    // The cluster of a program must not get the demo's topic by a slip.
+
+    // Don't offer the demo on a cluster that a program uses: a stray click would create the demo's topic there.
     const isInUse = !source.can('runInBrowser') || host?.lease || store.userTopics().length > 0
     if (!members.isActive(demo) && isInUse && this.topic !== demo.topic) return ''
-    const runs = demo.state === 'running' || demo.state === 'starting'
+
+    const isRunning = demo.state === 'running' || demo.state === 'starting'
     const toggle = async () => {
-      this.#subject = this.#hint = this.#kept = null
+      this.#subject = this.#hint = this.#reloadSubject = null
       if (demo.state === 'running') return demo.stop()
       await demo.start()
       if (demo.state !== 'stopped') this.choose(demo.topic)
     }
     return html`<div class="play-demo" data-demo=${demo.state}>
-      <button type="button" class="small" data-do=${runs ? 'stop-demo' : 'start-demo'} @click=${toggle}>
-        ${t(runs ? 'demo.stop' : 'demo.start')}
+      <button type="button" class="small" data-do=${isRunning ? 'stop-demo' : 'start-demo'} @click=${toggle}>
+        ${t(isRunning ? 'demo.stop' : 'demo.start')}
       </button>
       <p class="note bad" role="alert">${demo.failure}</p>
     </div>`
@@ -405,8 +418,8 @@ class Play extends View {
    */
   choose(topic) {
     this.#lastShown = ''
-    this.#kept = null
-    if (topic !== this.topic) this.#show(topic)
+    this.#reloadSubject = null
+    if (topic !== this.topic) this.#showTopic(topic)
     this.param = topic
     const query = String(route().query)
     if (this.matches('main > *'))
@@ -427,6 +440,7 @@ class Play extends View {
       signal.throwIfAborted()
       await new Promise((resolve) => setTimeout(resolve, 50))
     }
+
     this.choose(topic)
     if (!isNew) return
     await this.#consume(freeGroup(topic, true))
@@ -434,7 +448,7 @@ class Play extends View {
   }
 
   /**
-   * Sees to it that a message has a topic and someone to receive it. Resolves with the topic.
+   * Ensures that a message has a topic and a consumer. Resolves with the topic.
    * @param {AbortSignal} signal
    */
   async prepare(signal) {
@@ -445,13 +459,16 @@ class Play extends View {
       await this.create(topics.includes(this.param) ? this.param : (topics[0] ?? FIRST_TOPIC), signal)
     }
     signal.throwIfAborted()
+
     const { topic } = this
+
     // A real cluster may have far more records than a tab can read, and an app has its own consumers.
     const isRead = kafkaServices()
       .list()
       .some(({ inputs }) => inputs.some(({ name }) => name === topic))
-    if (app.source.can('readWholeTopics') && !host?.lease && !isRead && !this.#consumed.has(topic))
+    if (app.source.can('readWholeTopics') && !host?.lease && !isRead && !this.#consumedTopics.has(topic))
       await this.#consume(freeGroup(topic, false))
+
     app.source.play?.()
     return topic
   }
@@ -476,7 +493,7 @@ class Play extends View {
   async #consume(group) {
     const resumption = this.#resumptionOf(group)
     const name = await members.add(this.topic, group)
-    if (name) this.#acted({ name, group }, 'start', resumption)
+    if (name) this.#onClientAction({ name, group }, 'start', resumption)
   }
 
   /**
@@ -496,7 +513,7 @@ class Play extends View {
     app.store.pause(false)
     if (action !== 'start') markDone(action)
 
-    this.#hint = this.#kept = null
+    this.#hint = this.#reloadSubject = null
     this.#subject = { kind: 'group', did: action, group, resumption: this.#resumptionOf(group) }
     controlGroup(action === 'stop' ? 'stop' : 'start', group, this.topic)
     this.requestUpdate()
@@ -505,71 +522,74 @@ class Play extends View {
   /**
    * @param {{ name: string, group: string | null, instance?: members.Entry }} client
    * @param {import('./controls.js').Action} action
-   * @param {import('./resume.js').Resumption} [before] if the action has changed it by now
+   * @param {import('./resume.js').Resumption} [before] the group's resumption from before the action changed it
    */
-  #acted({ name, group, instance }, action, before) {
+  #onClientAction({ name, group, instance }, action, before) {
     if (action === 'settings') {
       // The dialog gives the focus back to what had it.
-      this.#close()
+      this.#closeMenu()
       return void this.#edit(instance && kafkaServices().get(instance.service.name), 'play.say.settings')
     }
     app.store.pause(false)
-    this.#hint = this.#kept = this.#subject = null
+    this.#hint = this.#reloadSubject = this.#subject = null
     if (group !== null) {
       const others = consumersIn(group, this.topic).filter((one) => one.name !== name)
       const isAlone = !others.some(({ isWanted }) => isWanted)
       if (isAlone && ['stop', 'crash', 'remove'].includes(action)) markDone('stop')
 
-      this.#consumed.add(this.topic)
+      this.#consumedTopics.add(this.topic)
       const resumption = before ?? this.#resumptionOf(group)
       this.#subject = { kind: 'member', did: action === 'remove' ? 'stop' : action, name, group, resumption }
     }
 
-    if (this.selection?.kind === 'client') this.#close()
+    if (this.selection?.kind === 'client') this.#closeMenu()
     if (action === 'remove') this.#focus(`[data-do=add-${group === null ? 'producer' : 'group'}]`)
     this.requestUpdate()
   }
 
   /**
-   * Keeps what later sentences and lines need.
+   * Remembers which partitions each broker leads, for the sentence about its failure, and schedules a drawing for
+   * the end of each rebalance.
    * @param {import('../../state/sources.js').PartitionState[]} partitions
    */
-  #note(partitions) {
+  #trackLeadersAndRebalances(partitions) {
     for (const broker of app.store.brokers()) {
       const led = partitions.flatMap(({ ledBy }, index) => (ledBy === broker.id ? [index] : []))
-      if (broker.state === 'running' || isDown(broker)) this.#leading.set(broker.id, isDown(broker) ? null : led)
+      if (broker.state === 'running' || isDown(broker)) this.#ledPartitions.set(broker.id, isDown(broker) ? null : led)
     }
     for (const { joinedAt } of members.list())
-      if (Date.now() - joinedAt < REBALANCE_MS) this.#changed(joinedAt + REBALANCE_MS + 1 - Date.now())
+      if (Date.now() - joinedAt < REBALANCE_MS) this.#scheduleDraw(joinedAt + REBALANCE_MS + 1 - Date.now())
   }
 
   /**
-   * A broker that goes down or returns is the subject, whoever caused it.
+   * Makes a broker that goes down or restarts the subject of the sentence, whoever caused that.
    * @param {import('../../source/cluster-source.js').ClusterEvent} event
    */
-  #heard(event) {
+  #onClusterEvent(event) {
     if (event.type !== 'workerState' || event.broker === null) return
     const { broker: id, facts } = event
-    const led = this.#leading.get(id)
+    const led = this.#ledPartitions.get(id)
     const goesDown = isDown(facts) && led !== null
     if (!goesDown && !(facts.state === 'starting' && led === null)) return
+
     this.#subject = { kind: 'broker', id, led: led ?? [] }
-    this.#leading.set(id, goesDown ? null : [])
+    this.#ledPartitions.set(id, goesDown ? null : [])
   }
 
   /**
    * Draws within this time.
    * @param {number} ms
    */
-  #changed(ms = EVERY_MS) {
+  #scheduleDraw(ms = EVERY_MS) {
     const due = performance.now() + ms
     if (due >= this.#timer.due || document.hidden) return
+
     clearTimeout(this.#timer.id)
     const draw = () => {
       this.#timer.due = Infinity
       if (!this.#isPressed) this.requestUpdate()
     }
-    // At once, a cell appears in the frame in which its chip goes.
+    // Without a delay, a record's cell appears in the same frame in which its flying chip disappears.
     if (ms) this.#timer = { due, id: window.setTimeout(draw, ms) }
     else draw()
   }
@@ -578,7 +598,7 @@ class Play extends View {
   #newPlayback(topic) {
     /** @type {Playback} */
     const playback = new Playback(topic, {
-      changed: (ms) => this.#changed(ms),
+      changed: (ms) => this.#scheduleDraw(ms),
       fly: async (flight, ms) => {
         // The chip needs the nodes of the drawing that is under way.
         await this.updateComplete
@@ -591,16 +611,18 @@ class Play extends View {
   }
 
   /** @param {string} topic */
-  #show(topic) {
+  #showTopic(topic) {
     if (topic !== this.topic) {
       Object.assign(this, { topic, from: 0, selection: null })
       this.#subject = this.#hint = null
     }
+
     if (topic) app.store.selectedTopic = topic
     // Looking at an app's cluster stores nothing.
     if (topic && app.isPlayground) kafkaRegistry().save()
+
     this.#playback = this.#newPlayback(topic)
-    restoreMessages(topic).then(() => this.#changed())
+    restoreMessages(topic).then(() => this.#scheduleDraw())
     this.requestUpdate()
   }
 
@@ -608,12 +630,12 @@ class Play extends View {
    * Opens or closes a client's menu.
    * @param {Selection} selection
    */
-  #pick(selection) {
-    if (JSON.stringify(selection) === JSON.stringify(this.selection)) this.#close()
+  #toggleMenu(selection) {
+    if (JSON.stringify(selection) === JSON.stringify(this.selection)) this.#closeMenu()
     else this.selection = selection
   }
 
-  #close() {
+  #closeMenu() {
     if (this.selection?.kind === 'client') this.#focus(`[data-menu="${CSS.escape(this.selection.name)}"]`)
     this.selection = null
   }

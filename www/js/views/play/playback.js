@@ -1,6 +1,7 @@
 // Repeats what happened in one topic, slowly enough for the eye: a message travels to its leader, is copied, and
-// arrives. The cluster takes a few ms for that, so each cell and arrival is held back until its chip is there. Only the
-// demo's first message is shown at once.
+// arrives. A chip is the token that flies across the picture, and a cell is a record in a partition's lane. The cluster
+// takes only a few ms, so each cell and arrival is held back until its chip has landed. Only the demo's first message
+// is shown at once.
 import { app } from '../../app.js'
 import { endOf } from '../../state/lag.js'
 import * as members from '../../work/members.js'
@@ -15,12 +16,12 @@ import { Tail } from './tail.js'
  * @typedef {import('./messages.js').Arrival} Arrival
  * @typedef {import('../../state/sources.js').PartitionState} PartitionState
  * @typedef {import('../picture/flights.js').Flight} Flight
- * @typedef {object} Lane Its offsets are exclusive ends.
- * @property {number} taken of the records whose playback has begun
- * @property {number} stored of those that the leader's lane shows
- * @property {number} copied of those that the followers' lanes show
+ * @typedef {object} Lane The playback of one partition. Its offsets are exclusive ends.
+ * @property {number} taken the end of the records whose playback has begun
+ * @property {number} stored the end of the records that the leader's lane shows
+ * @property {number} copied the end of the records that the followers' lanes show
  * @property {number} floodedAt when records last came too fast to follow
- * @property {number} waitingSince since when records wait above the high watermark, or 0
+ * @property {number} waitingSince when records began to wait above the high watermark, or 0
  * @property {number} epoch
  * @property {Promise<unknown>} storing keeps the order of cells whose chips differ in speed
  * @property {Tail} tail
@@ -64,12 +65,12 @@ export class Playback {
    * For each member: the end of what it has received of each partition, since it last joined its group.
    * @type {WeakMap<Member, { joinedAt: number, ends: Map<number, number> }>}
    */
-  #receivedTo = new WeakMap()
+  #receivedEnds = new WeakMap()
 
   #view
 
   /**
-   * What has happened so far is not repeated.
+   * Marks everything that has happened so far as shown, so that it is not replayed.
    * @param {string} topic
    * @param {{ fly: (flight: Flight, ms: number) => Promise<void>, changed: (afterMs?: number) => void }} view
    */
@@ -77,7 +78,7 @@ export class Playback {
     this.topic = topic
     this.#view = view
     for (const message of messagesTo(topic)) message.stage = 'copied'
-    for (const member of this.#members()) this.#land(member, this.#news(member))
+    for (const member of this.#members()) this.#land(member, this.#unplayedArrivals(member))
   }
 
   /** True until a consumer shows the demo's first message since the page was loaded. */
@@ -98,8 +99,8 @@ export class Playback {
    * @param {number} room cells in a lane
    */
   advance(shown, room) {
-    this.lanes = new Map(shown.map(([index, known]) => [index, this.#lane(index, known)]))
-    for (const [index, known] of shown) this.#follow(index, known, room)
+    this.lanes = new Map(shown.map(([index, state]) => [index, this.#lane(index, state)]))
+    for (const [index, state] of shown) this.#advanceLane(index, state, room)
     for (const message of messagesTo(this.topic)) if (!this.lanes.has(message.partition)) message.stage = 'copied'
     const leaders = new Map(shown.map(([index, { leader }]) => [index, leader]))
     for (const member of this.#members()) this.#deliver(member, leaders)
@@ -110,11 +111,11 @@ export class Playback {
    * @param {Member} member
    */
   received(member) {
-    const own = this.#own(member).filter((arrival) => this.hasLanded(arrival))
-    const others = (this.#shown.get(member) ?? []).filter((arrival) => !own.some((one) => isSame(one, arrival)))
+    const fromUser = this.#userArrivals(member).filter((arrival) => this.hasLanded(arrival))
+    const others = (this.#shown.get(member) ?? []).filter((arrival) => !fromUser.some((one) => isSame(one, arrival)))
     return [
       ...others.map((arrival) => ({ ...arrival, isOwn: false })),
-      ...own.slice(-OWN_MAX).map((arrival) => ({ ...arrival, isOwn: true })),
+      ...fromUser.slice(-OWN_MAX).map((arrival) => ({ ...arrival, isOwn: true })),
     ]
       .slice(-RECEIVED_MAX)
       .sort((a, b) => b.order - a.order || b.offset - a.offset)
@@ -133,11 +134,11 @@ export class Playback {
    * @param {number} committed
    */
   readTo(group, partition, committed) {
-    const underWay = this.#running(group)
+    const underWay = this.#runningMembers(group)
       .flatMap((member) => this.#arrivals(member))
       .filter((arrival) => arrival.partition === partition && !this.hasLanded(arrival))
 
-    return Math.min(this.#receivedBy(group, partition, committed), ...underWay.map(({ offset }) => offset))
+    return Math.min(this.#receivedEnd(group, partition, committed), ...underWay.map(({ offset }) => offset))
   }
 
   /**
@@ -148,7 +149,7 @@ export class Playback {
   countUnreceived(group, positions) {
     let count = 0
     for (const [partition, { copied, tail }] of this.lanes) {
-      const from = this.#receivedBy(group, partition, positions[partition] ?? Infinity)
+      const from = this.#receivedEnd(group, partition, positions[partition] ?? Infinity)
       const gaps = [...tail.contents].filter(
         ([offset, { marker, isGone }]) => from <= offset && offset < copied && (marker || isGone),
       )
@@ -158,7 +159,8 @@ export class Playback {
   }
 
   /**
-   * A member keeps only its last arrivals, which may leave out a partition of a busy topic.
+   * Records how far a member has received a partition. Its `arrivals` can't tell: they hold only the last few, which
+   * may leave out a partition of a busy topic.
    * @param {Member} member
    * @param {import('../../work/members.js').Delivery} delivery
    */
@@ -171,24 +173,24 @@ export class Playback {
    * @param {number} partition
    * @param {number} committed
    */
-  #receivedBy(group, partition, committed) {
-    return Math.max(committed, ...this.#running(group).map((member) => this.#endsOf(member).get(partition) ?? 0))
+  #receivedEnd(group, partition, committed) {
+    return Math.max(committed, ...this.#runningMembers(group).map((member) => this.#endsOf(member).get(partition) ?? 0))
   }
 
   /** @param {string} group */
-  #running(group) {
+  #runningMembers(group) {
     return this.#members().filter(({ spec, state }) => spec.group === group && state === 'running')
   }
 
   /** @param {Member} member */
   #endsOf(member) {
     const { joinedAt } = member
-    const known = this.#receivedTo.get(member)
-    if (known?.joinedAt === joinedAt) return known.ends
+    const entry = this.#receivedEnds.get(member)
+    if (entry?.joinedAt === joinedAt) return entry.ends
 
     /** @type {Map<number, number>} */
     const ends = new Map()
-    this.#receivedTo.set(member, { joinedAt, ends })
+    this.#receivedEnds.set(member, { joinedAt, ends })
     return ends
   }
 
@@ -198,36 +200,40 @@ export class Playback {
   }
 
   /** @param {Member} member */
-  #own(member) {
+  #userArrivals(member) {
     return messagesTo(this.topic).flatMap(({ arrivals }) => arrivals.get(member) ?? [])
   }
 
   /** @param {Member} member */
   #arrivals(member) {
-    const own = this.#own(member)
-    const others = member.arrivals.filter((one) => one.topic === this.topic && !own.some((same) => isSame(same, one)))
-    return [...others, ...own]
+    const fromUser = this.#userArrivals(member)
+    const others = member.arrivals.filter(
+      (one) => one.topic === this.topic && !fromUser.some((same) => isSame(same, one)),
+    )
+    return [...others, ...fromUser]
   }
 
   /** @param {Member} member */
-  #news(member) {
+  #unplayedArrivals(member) {
     return this.#arrivals(member).filter((arrival) => !this.#states.has(arrival))
   }
 
   /**
    * @param {number} index
-   * @param {PartitionState} known
+   * @param {PartitionState} state
    * @returns {Lane}
    */
-  #lane(index, known) {
+  #lane(index, state) {
     const lane = this.lanes.get(index)
-    const epoch = known.leaderEpoch
+    const epoch = state.leaderEpoch
     if (lane && lane.epoch === epoch) return lane
-    // A new leader may lack records, and give their offsets to others.
-    const end = known.progress[known.leader ?? -1]?.logEnd ?? Infinity
+
+    // A new leader may lack records and reuse their offsets. Keep the lane only if the leader has all that it played.
+    const end = state.progress[state.leader ?? -1]?.logEnd ?? Infinity
     if (lane && end >= lane.taken) return Object.assign(lane, { epoch })
+
     const unplayed = messagesTo(this.topic).find(({ partition, stage }) => partition === index && stage === 'acked')
-    const taken = unplayed?.offset ?? endOf(known)
+    const taken = unplayed?.offset ?? endOf(state)
     const tail = new Tail(this.topic, index)
     return {
       taken,
@@ -243,29 +249,33 @@ export class Playback {
 
   /**
    * @param {number} index
-   * @param {PartitionState} known
+   * @param {PartitionState} state
    * @param {number} room
    */
-  #follow(index, known, room) {
+  #advanceLane(index, state, room) {
     const lane = /** @type {Lane} */ (this.lanes.get(index))
     for (const message of messagesTo(this.topic)) {
       if (message.partition !== index) continue
-      if (message.stage === 'acked') this.#store(lane, known, message.offset + 1, message)
+      if (message.stage === 'acked') this.#playAppend(lane, state, message.offset + 1, message)
       else if ((lane.tail.contents.get(message.offset)?.label ?? message.label) !== message.label) forget(message)
     }
-    // The next record may be the user's.
+
+    // While the user's send is in flight, wait: the next record may be that message, which gets a chip of its own.
     if (isSending(PATIENCE_MS)) return this.#view.changed(PATIENCE_MS)
-    const end = endOf(known)
-    const { logStart = 0, logEnd = 0 } = known.progress[known.leader ?? -1] ?? {}
+
+    const end = endOf(state)
+    const { logStart = 0, logEnd = 0 } = state.progress[state.leader ?? -1] ?? {}
     if (end - lane.taken > FLOOD) lane.floodedAt = performance.now()
     const isFlooded = isFlooding(lane)
-    const isReadable = !isFlooded && known.leader !== null
+
+    const isReadable = !isFlooded && state.leader !== null
     const reading =
       isReadable && lane.tail.read(Math.max(logStart, Math.min(end, lane.stored) - room, end - 2 * room), end)
-    if (end > lane.taken) this.#store(lane, known, end, null, reading)
+    if (end > lane.taken) this.#playAppend(lane, state, end, null, reading)
     else if (reading) reading.then((hasLearnt) => hasLearnt && this.#view.changed())
-    // On a quiet topic, nothing else would bring another read.
+    // Retry a read that missed records. On a quiet topic, nothing else would trigger another one.
     if (reading) reading.then(() => lane.tail.hasMissed && this.#view.changed(PATIENCE_MS))
+
     lane.waitingSince = logEnd > lane.taken ? lane.waitingSince || performance.now() : 0
     if (lane.waitingSince && performance.now() - lane.waitingSince >= PATIENCE_MS) lane.stored = lane.copied = logEnd
     else if (lane.waitingSince || isFlooded) this.#view.changed(PATIENCE_MS)
@@ -274,39 +284,43 @@ export class Playback {
   /**
    * Shows the records up to `end`, with one chip for the last of them.
    * @param {Lane} lane
-   * @param {PartitionState} known
+   * @param {PartitionState} state
    * @param {number} end
-   * @param {Message | null} own
+   * @param {Message | null} userMessage
    * @param {unknown} [reading]
    */
-  async #store(lane, { leader, isr }, end, own, reading) {
+  async #playAppend(lane, { leader, isr }, end, userMessage, reading) {
     const { partition, contents } = lane.tail
     const followers = isr.filter((id) => id !== leader)
-    const hasChip = leader !== null && (own || !isFlooding(lane))
+    const hasChip = leader !== null && (userMessage || !isFlooding(lane))
     /**
      * @param {number | string | undefined} from
      * @param {number} to
      */
     const fly = (from, to) => {
-      const label = own?.label ?? contents.get(end - 1)?.label
-      return from !== undefined && this.#fly(from, to, { partition, offset: end - 1, label }, !!own)
+      const label = userMessage?.label ?? contents.get(end - 1)?.label
+      return from !== undefined && this.#fly(from, to, { partition, offset: end - 1, label }, !!userMessage)
     }
+
     Object.assign(lane, { taken: Math.max(lane.taken, end), waitingSince: 0 })
-    if (own) Object.assign(own, { stage: 'sent', leader, followers })
+    if (userMessage) Object.assign(userMessage, { stage: 'sent', leader, followers })
     const storing = async () => {
       await Promise.race([reading, new Promise((resolve) => setTimeout(resolve, PATIENCE_MS))])
-      if (hasChip && (own || lane.stored < end)) await fly(own ? OWN : this.#producerOf(partition, end - 1), leader)
+      if (hasChip && (userMessage || lane.stored < end))
+        await fly(userMessage ? OWN : this.#producerOf(partition, end - 1), leader)
     }
     await (lane.storing = Promise.all([lane.storing, storing()]).then(() => {}))
     lane.stored = Math.max(lane.stored, end)
-    // Only the user's messages are seen to be copied: more chips would be hard to follow.
-    if (own && hasChip) {
-      own.stage = 'stored'
+
+    // Animate replication only for the user's messages: more chips would be hard to follow.
+    if (userMessage && hasChip) {
+      userMessage.stage = 'stored'
       this.#view.changed(0)
       await Promise.all(followers.map((id) => fly(leader, id)))
     }
+
     lane.copied = Math.max(lane.copied, end)
-    if (own) own.stage = 'copied'
+    if (userMessage) userMessage.stage = 'copied'
     this.#view.changed(hasChip ? 0 : undefined)
   }
 
@@ -335,7 +349,7 @@ export class Playback {
   }
 
   /**
-   * Known only for this page's producers.
+   * The id of the client that produced a record. It is known only for this page's producers.
    * @param {number} partition
    * @param {number} offset
    */
@@ -350,21 +364,23 @@ export class Playback {
    * @param {Map<number, number | null>} leaders of the partitions that are drawn
    */
   #deliver(member, leaders) {
-    for (const arrival of this.#news(member).reverse()) {
+    for (const arrival of this.#unplayedArrivals(member).reverse()) {
       const { partition, offset } = arrival
       const lane = this.lanes.get(partition)
       const from = leaders.get(partition) ?? null
-      const own = messagesTo(this.topic).find(({ arrivals }) => arrivals.get(member) === arrival)
-      const hasChip = lane && from !== null && (own || !isFlooding(lane))
-      if (hasChip && (own ? own.stage !== 'copied' : offset >= lane.copied)) continue
+      const userMessage = messagesTo(this.topic).find(({ arrivals }) => arrivals.get(member) === arrival)
+      const hasChip = lane && from !== null && (userMessage || !isFlooding(lane))
+      if (hasChip && (userMessage ? userMessage.stage !== 'copied' : offset >= lane.copied)) continue
+
       const to = clientId({ name: member.spec.clientId, group: member.spec.group })
-      const way = `${to} ${partition} ${own ? offset : ''}`
-      if (hasChip && !this.#flights.has(way)) {
-        const flying = this.#fly(from, to, arrival, !!own).then(() => void this.#flights.delete(way))
-        this.#flights.set(way, flying)
+      const flightKey = `${to} ${partition} ${userMessage ? offset : ''}`
+      if (hasChip && !this.#flights.has(flightKey)) {
+        const flying = this.#fly(from, to, arrival, !!userMessage).then(() => void this.#flights.delete(flightKey))
+        this.#flights.set(flightKey, flying)
       }
+
       this.#states.set(arrival, 'flying')
-      const flying = this.#flights.get(way)
+      const flying = this.#flights.get(flightKey)
       if (flying) flying.then(() => this.#land(member, [arrival])).then(() => this.#view.changed(0))
       else this.#land(member, [arrival])
     }

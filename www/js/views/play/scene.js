@@ -16,9 +16,9 @@ import { messagesTo } from './messages.js'
  * @typedef {import('./playback.js').Playback} Playback
  */
 
-/** More than a topic has partitions. */
+/** More than any topic has partitions, so that `recordId` can pack an offset and a partition into one number. */
 const STRIDE = 100_000
-/** A rebalance takes a few ms. Its lines stay away for this long, in ms, so that it can be seen. */
+/** A rebalance takes only a few ms, so the picture hides the group's lines for this long, in ms, to show it. */
 export const REBALANCE_MS = 700
 /** The most lost records that are drawn in a lane. */
 const LOST_MAX = 3
@@ -26,7 +26,7 @@ const LOST_MAX = 3
 const FOREIGN_MAX = 3
 /** The most groups without consumers whose lag is drawn. */
 const ABSENT_GROUPS_MAX = 3
-/** A running group that keeps up may be a record or two behind. */
+/** The lag from which a running group counts as behind. One that keeps up may still lag by a record or two. */
 const BEHIND_FROM = 3
 
 /**
@@ -36,7 +36,7 @@ const BEHIND_FROM = 3
  */
 export const recordId = (partition, offset) => offset * STRIDE + partition
 /**
- * Members of two groups may have the same name.
+ * The id of a client in the picture. It includes the group, because members of two groups may have the same name.
  * @param {{ name: string, group?: string | null }} client
  */
 export const clientId = ({ name, group }) => `${group ?? ''}/${name}`
@@ -57,6 +57,7 @@ export function sceneOf(playback, shown, room) {
     ...foreignProducers(playback.topic),
     ...foreignClients(playback.topic, shown),
   ]
+
   const drawnGroups = new Set(clients.flatMap(({ group }) => group ?? []))
   // Messages also wait for a group whose last consumer has been removed.
   const absent = [...store.model.groups.keys()].filter(
@@ -64,6 +65,7 @@ export function sceneOf(playback, shown, room) {
   )
   const groups = [...drawnGroups, ...absent.sort().slice(0, ABSENT_GROUPS_MAX)]
   const progress = new Map(groups.map((group) => [group, drawnProgress(playback, group)]))
+
   return {
     isLive: true,
     brokers: store
@@ -73,7 +75,7 @@ export function sceneOf(playback, shown, room) {
       const [from, to] = ends.split('>').map(Number)
       return { from, to, cut, held: false, delayMs, lossPercent: lossRatio * 100 }
     }),
-    partitions: shown.map(([index, known]) => partitionOf(playback, index, known, room, progress)),
+    partitions: shown.map(([index, state]) => partitionOf(playback, index, state, room, progress)),
     clients,
     lags: Object.fromEntries(progress),
   }
@@ -91,7 +93,7 @@ function drawnProgress(playback, group) {
   const isOwn = isOwnGroup(group, topic)
   if (isStopped(group, topic)) return { ...progress, isOwn, isBehind: lag > 0 }
 
-  // The commits of a group that keeps up come later than its reads.
+  // Commits trail reads even in a group that keeps up, so count what the page's own consumers have not received.
   const waiting = isOwn ? playback.countUnreceived(group, progress.positions) : lag
   return { ...progress, isOwn, isBehind: waiting >= BEHIND_FROM }
 }
@@ -99,20 +101,21 @@ function drawnProgress(playback, group) {
 /**
  * @param {Playback} playback
  * @param {number} partition
- * @param {PartitionState} known
+ * @param {PartitionState} partitionState
  * @param {number} room
  * @param {Map<string, ReturnType<typeof drawnProgress>>} groups
  * @returns {import('../../lab/types.js').Partition}
  */
-function partitionOf(playback, partition, known, room, groups) {
+function partitionOf(playback, partition, partitionState, room, groups) {
   const { topic, lanes } = playback
-  const { leader, ledBy, leaderEpoch, isr, elr, progress } = known
+  const { leader, ledBy, leaderEpoch, isr, elr, progress } = partitionState
   const { stored, copied, tail } = /** @type {import('./playback.js').Lane} */ (lanes.get(partition))
-  const highWatermark = Math.min(endOf(known), copied)
-  const own = messagesTo(topic).filter((message) => message.partition === partition && message.offset < stored)
+  const highWatermark = Math.min(endOf(partitionState), copied)
+  const userMessages = messagesTo(topic).filter((message) => message.partition === partition && message.offset < stored)
   const logStart = progress[leader ?? -1]?.logStart ?? 0
-  const lastBefore = (/** @type {number} */ end) => own.findLast(({ offset }) => logStart <= offset && offset < end)
-  // A message of the user that has left the lane takes its first place.
+  const lastBefore = (/** @type {number} */ end) =>
+    userMessages.findLast(({ offset }) => logStart <= offset && offset < end)
+  // The user's last message that has scrolled out of the lane stays pinned in its first position.
   const first = Math.max(0, stored - room) + (lastBefore(stored - room) ? 1 : 0)
   const pinned = lastBefore(first)
 
@@ -131,25 +134,33 @@ function partitionOf(playback, partition, known, room, groups) {
    */
   const cell = (offset, state) => {
     const { label, key, integer, marker } = tail.contents.get(offset) ?? {}
-    const message = own.find((one) => one.offset === offset)
+    const message = userMessages.find((one) => one.offset === offset)
     if (marker) return { offset, state: marker }
-    const place = { topic, partition, offset }
-    const decodedKey = recordLabel(place, key, 'key')
+    const position = { topic, partition, offset }
+    const decodedKey = recordLabel(position, key, 'key')
     const awaited = readers.filter(({ readTo }) => offset >= readTo)
     return {
       ...{ offset, state, record: recordId(partition, offset), isOwn: !!message },
-      label: recordLabel(place, label) ?? message?.label,
+      label: recordLabel(position, label) ?? message?.label,
       key: decodedKey === key ? (integer ?? key) : decodedKey,
       awaitedBy: readers.length ? awaited : undefined,
     }
   }
-  const replicas = known.replicas.map((broker) => {
-    const { logStart: start = 0, logEnd = 0, segments = [], highWatermark: itsOwn = 0 } = progress[broker] ?? {}
-    // An acknowledgement may come before the leader's report.
+
+  const replicas = partitionState.replicas.map((broker) => {
+    const {
+      logStart: start = 0,
+      logEnd = 0,
+      segments = [],
+      highWatermark: replicaWatermark = 0,
+    } = progress[broker] ?? {}
+    // The user's message may be acknowledged before the leader reports its new log end.
     const end =
-      broker === leader ? Math.min(stored, Math.max(logEnd, (own.at(-1)?.offset ?? -1) + 1)) : Math.min(logEnd, copied)
+      broker === leader
+        ? Math.min(stored, Math.max(logEnd, (userMessages.at(-1)?.offset ?? -1) + 1))
+        : Math.min(logEnd, copied)
     // Above its own high watermark, a replica that is not in sync may have other records than the leader.
-    const committedTo = isr.includes(broker) ? highWatermark : itsOwn
+    const committedTo = isr.includes(broker) ? highWatermark : replicaWatermark
     /** @type {Cell[]} */
     const cells = []
     for (let offset = Math.max(first, start); offset < end; offset++)
@@ -157,9 +168,10 @@ function partitionOf(playback, partition, known, room, groups) {
     const bases = segments.map(([base]) => base).filter((base) => base > first && base <= end)
     return { broker, start, end, cells, segments: bases }
   })
-  const place = `${topic}-${partition}`
+
+  const partitionKey = `${topic}-${partition}`
   const commits = [...app.store.model.groups].flatMap(([group, { committed, shared }]) => {
-    const offset = committed[place] ?? shared[place]?.start
+    const offset = committed[partitionKey] ?? shared[partitionKey]?.start
     return offset === undefined ? [] : [[group, Math.min(offset, copied)]]
   })
   return {
@@ -191,7 +203,7 @@ function lostIn(topic, partition) {
  * @param {string | null} group
  * @returns {Client}
  */
-function blank(topic, name, group) {
+function defaultClient(topic, name, group) {
   const id = clientId({ name, group })
   return {
     id,
@@ -228,8 +240,8 @@ function ownClients(playback) {
     const { isSlow, service, failure, figures } = instance
     const settings = failure || (service.name === app.demo.service?.name ? '' : settingsOf(service))
     const remark = isSlow && state === 'running' ? t('live.slowed') : ''
-    const shown = /** @type {Client['state']} */ (instance.isFinished ? 'finished' : state)
-    const client = { ...blank(topic, name, group), state: shown, remark, settings }
+    const shownState = /** @type {Client['state']} */ (instance.isFinished ? 'finished' : state)
+    const client = { ...defaultClient(topic, name, group), state: shownState, remark, settings }
     if (member) {
       const received = playback.received(member).map(({ partition, offset, label, isOwn }) => ({
         id: recordId(partition, offset),
@@ -240,6 +252,7 @@ function ownClients(playback) {
       }))
       return { ...client, done: member.figures?.read ?? 0, partitions: partitionsOf(member, topic), received }
     }
+
     const { sent = 0, acked = 0, failed = 0 } = app.ledger?.accounts(topic).get(name) ?? {}
     const books = app.ledger?.books(topic) ?? []
     const lost = books.reduce((sum, { producers }) => sum + (producers.get(name)?.lost.count ?? 0), 0)
@@ -255,7 +268,7 @@ function ownClients(playback) {
  * @returns {Client[]}
  */
 export function foreignProducers(topic) {
-  const own = new Set([
+  const pageClientIds = new Set([
     'page',
     ...(app.ledger?.accounts(topic).keys() ?? []),
     ...clientsOf(topic).map(({ name }) => name),
@@ -263,13 +276,13 @@ export function foreignProducers(topic) {
   /** @type {Map<string, number>} */
   const sums = new Map()
   for (const { clientId, records, ...one } of producers())
-    if (one.topic === topic && !own.has(clientId)) sums.set(clientId, (sums.get(clientId) ?? 0) + records)
+    if (one.topic === topic && !pageClientIds.has(clientId)) sums.set(clientId, (sums.get(clientId) ?? 0) + records)
   return [...sums]
     .sort((a, b) => b[1] - a[1])
     .slice(0, FOREIGN_MAX)
     .sort()
     .map(([name, done]) => ({
-      ...blank(topic, name, null),
+      ...defaultClient(topic, name, null),
       done,
       fates: { acked: done },
       isForeign: true,
@@ -284,22 +297,25 @@ export function foreignProducers(topic) {
  * @returns {Client[]}
  */
 export function foreignClients(topic, shown) {
-  const own = new Set(clientsOf(topic).map(clientId))
+  const pageClientIds = new Set(clientsOf(topic).map(clientId))
   return [...app.store.model.groups].flatMap(([group, { kind, members, committed, shared }]) => {
     const names = [...new Set(members.map((member) => member.clientId))]
-    const others = names.filter((name) => !own.has(clientId({ name, group })))
+    const others = names.filter((name) => !pageClientIds.has(clientId({ name, group })))
     if (!others.length || app.store.sources.coordinator(group)) return []
-    // The member that fetched a partition last has it. Members of a share group have partitions together.
+
+    // A partition belongs to the member that fetched it last. Members of a share group share all partitions.
     const reads = (/** @type {string} */ name, /** @type {[number, PartitionState]} */ [index, { readers }]) =>
       kind === 'share'
         ? `${topic}-${index}` in shared
         : readers.has(name) && names.every((other) => (readers.get(other)?.at ?? 0) <= (readers.get(name)?.at ?? 0))
-    const places = Object.keys({ ...committed, ...shared })
-    const hasCommits = places.some((place) => place.slice(0, place.lastIndexOf('-')) === topic)
-    // Fetches are known by client id only, which members of other groups may have, too.
-    if (!hasCommits && (places.length || !shown.some((one) => others.some((name) => reads(name, one))))) return []
+    const partitionKeys = Object.keys({ ...committed, ...shared })
+    const hasCommits = partitionKeys.some((place) => place.slice(0, place.lastIndexOf('-')) === topic)
+    // Fetches are known only by client id, which other groups may use too, so trust them only before the first commit.
+    if (!hasCommits && (partitionKeys.length || !shown.some((one) => others.some((name) => reads(name, one)))))
+      return []
+
     return others.map((name) => ({
-      ...blank(topic, name, group),
+      ...defaultClient(topic, name, group),
       isForeign: true,
       remark: t(host?.lease ? 'live.inApp' : 'live.foreign'),
       partitions: shown.filter((one) => reads(name, one)).map(([index]) => index),

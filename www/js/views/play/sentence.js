@@ -1,5 +1,5 @@
-// The sentence under the picture. It has one subject, the latest thing that the user did or that befell a broker, and
-// is made from the present state, so that it stays true. The demo's messages are never its subject.
+// The sentence under the picture. It has one subject: the user's latest action, or the latest change of a broker. It is
+// made from the present state, so that it stays true. The demo's messages are never its subject.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { host } from '../../host.js'
@@ -32,9 +32,9 @@ const QUOTED_MAX = 32
 
 /** @param {(string | number)[]} all */
 function listed(all) {
-  const some = all.slice(0, LISTED_MAX).map(String)
-  if (all.length > LISTED_MAX) some.push(t('play.more', { count: all.length - LISTED_MAX }))
-  return lang() === 'ko' ? some.join(', ') : new Intl.ListFormat(lang()).format(some)
+  const shown = all.slice(0, LISTED_MAX).map(String)
+  if (all.length > LISTED_MAX) shown.push(t('play.more', { count: all.length - LISTED_MAX }))
+  return lang() === 'ko' ? shown.join(', ') : new Intl.ListFormat(lang()).format(shown)
 }
 
 /**
@@ -57,10 +57,12 @@ export function sentence(subject, playback) {
   const silence = app.store.sources.controller()
   if (silence?.why === 'majority') return withoutQuorum()
   if (silence?.why === 'owner' || silence?.why === 'kafka') return t(`silent.${silence.why}`)
-  // The sentence about an earlier message would be taken for one about this message.
+
+  // Describe an unacknowledged message first, or the sentence about an earlier one would seem to be about it.
   const last = unacknowledged(topic)
   if (last && (subject ? subject.kind === 'message' : !last.hasFailed))
     return rich(last.hasFailed ? 'picture.say.failed' : 'picture.say.sending', { text: quoted(last.label) })
+
   switch (subject?.kind) {
     case 'message':
       return ofMessage(subject.message, playback)
@@ -79,6 +81,7 @@ export function sentence(subject, playback) {
     case 'unplaced':
       return t('play.say.unplaced')
   }
+
   if (app.demo.state === 'starting') return t('demo.starting')
   const isDemo = topic === app.demo.topic && app.demo.state === 'running'
   return t(isDemo ? 'play.say.demo' : host?.lease ? 'play.say.app' : 'play.say.begin')
@@ -97,24 +100,25 @@ function withoutQuorum() {
  * @param {Playback} playback
  */
 function ofMessage({ label, partition, stage, leader, followers, arrivals, isLost, showsTurns }, playback) {
-  const place = { text: quoted(label), partition: String(partition) }
-  if (isLost) return rich('picture.say.lost', place)
-  if (stage === 'acked' || stage === 'sent') return rich('play.say.sent', place)
+  const params = { text: quoted(label), partition: String(partition) }
+  if (isLost) return rich('picture.say.lost', params)
+  if (stage === 'acked' || stage === 'sent') return rich('play.say.sent', params)
+
   const names = [...arrivals].filter(([, one]) => playback.hasLanded(one)).map(([{ spec }]) => spec.clientId)
   const { topic } = playback
   // The page can't see what the consumers of an app or of another tab receive.
-  const isRead =
+  const mayHaveReader =
     host?.lease ||
     clientsOf(topic).some(({ member }) => member && isActive(member)) ||
     foreignClients(topic, [...app.store.sources.partitions(topic).entries()]).length > 0
   return [
-    leader === null ? rich('play.say.storedIn', place) : rich('play.say.stored', { ...place, id: String(leader) }),
+    leader === null ? rich('play.say.storedIn', params) : rich('play.say.stored', { ...params, id: String(leader) }),
     stage === 'copied' &&
       followers.length &&
       t('play.say.copied', { ids: listed(followers.toSorted()), count: followers.length }),
     names.length
       ? t('play.say.received', { names: listed(names) })
-      : stage === 'copied' && !isRead && t('play.say.unread'),
+      : stage === 'copied' && !mayHaveReader && t('play.say.unread'),
     showsTurns && html`<small class="play-aside">${t('play.say.roundRobin')}</small>`,
   ].flatMap((part) => (part ? [part, ' '] : []))
 }
@@ -136,23 +140,28 @@ function ofBroker(broker, led, topic) {
     if ((state !== 'running' || isBehind) && !canCopy) return t('picture.say.starting', { id })
     return t(state !== 'running' || isBehind ? 'play.say.starting' : 'play.say.back', { id })
   }
+
   const down = t(`play.say.down.${brokerState({ state, reason, coded })}`, { id })
-  const orphans = led.filter((index) => partitions[index]?.leader === null)
-  const about = (/** @type {number[]} */ list) => ({ partitions: listed(list), count: list.length })
+  const leaderless = led.filter((index) => partitions[index]?.leader === null)
+  const paramsOf = (/** @type {number[]} */ list) => ({ partitions: listed(list), count: list.length })
   const hasCopy = (/** @type {number} */ index) =>
     [...partitions[index].isr, ...partitions[index].elr].some((id) => app.store.sources.isUp(id))
-  if (orphans.length)
-    return `${down} ${t(orphans.every(hasCopy) ? 'play.say.orphaned' : 'play.say.offline', about(orphans))}`
-  const heirs = [...new Set(led.flatMap((index) => partitions[index]?.leader ?? []))].sort()
-  if (!heirs.length) return `${down} ${t('play.say.unaffected')}`
+  if (leaderless.length)
+    return `${down} ${t(leaderless.every(hasCopy) ? 'play.say.orphaned' : 'play.say.offline', paramsOf(leaderless))}`
+
+  const newLeaders = [...new Set(led.flatMap((index) => partitions[index]?.leader ?? []))].sort()
+  if (!newLeaders.length) return `${down} ${t('play.say.unaffected')}`
   const { acked, lost, failed, inDoubt, unchecked } = app.ledger?.counts(topic) ?? {}
-  const harm = lost
+  const lossText = lost
     ? t('play.say.lost', { count: lost })
     : acked && !failed && !inDoubt && !unchecked
       ? t('play.say.nothingLost')
       : ''
-  const taken = t(heirs.length > 1 ? 'play.say.takenByMany' : 'play.say.taken', { ...about(led), ids: listed(heirs) })
-  return `${down} ${taken} ${harm}`
+  const takeoverText = t(newLeaders.length > 1 ? 'play.say.takenByMany' : 'play.say.taken', {
+    ...paramsOf(led),
+    ids: listed(newLeaders),
+  })
+  return `${down} ${takeoverText} ${lossText}`
 }
 
 /**
@@ -161,29 +170,32 @@ function ofBroker(broker, led, topic) {
  */
 function ofMember({ did, name, group, resumption }, topic) {
   if (did === 'slow' || did === 'fast') return t(`play.say.pace.${did}`, { name })
-  const all = consumersIn(group, topic)
-  const member = all.find(({ spec }) => spec.clientId === name)
+  const consumers = consumersIn(group, topic)
+  const member = consumers.find(({ spec }) => spec.clientId === name)
   if (member?.state === 'failed') return `${name}: ${explain(member.error)}`
-  const known = app.store.model.groups.get(group)
-  const others = (known?.members ?? []).filter(({ clientId }) => clientId !== name)
-  const isMember = others.length < (known?.members.length ?? 0)
+
+  const groupState = app.store.model.groups.get(group)
+  const others = (groupState?.members ?? []).filter(({ clientId }) => clientId !== name)
+  const isMember = others.length < (groupState?.members.length ?? 0)
   const isSettled =
-    known?.state === 'Stable' &&
-    all
+    groupState?.state === 'Stable' &&
+    consumers
       .filter(isActive)
       .every((one) => partitionsOf(one, topic).length || (one.joinedAt && !one.assignment[topic]?.length))
+
   const names = { name, group: quoted(group) }
   if (did === 'start') {
     if (!member?.joinedAt || !isSettled) return rich('play.say.joining', names)
     if (!others.length) return ofFirstMember(resumption, names)
     return rich(member.assignment[topic]?.length ? 'play.say.joined' : 'play.say.idle', names)
   }
+
   if (did === 'crash' && member && isMember)
     return t('play.say.crashed', { name, seconds: member.spec.sessionTimeout / 1000 })
   if (isMember || (others.length && !isSettled)) return rich('play.say.leaving', names)
   // The group may not have noticed yet that the others are dead too.
   const isDead = (/** @type {{ clientId: string }} */ { clientId }) =>
-    all.some((one) => one.spec.clientId === clientId && !isActive(one))
+    consumers.some((one) => one.spec.clientId === clientId && !isActive(one))
   if (others.some(isDead)) return rich('picture.say.gone', names)
   if (others.length) return rich('play.say.left', names)
   return startOfGroup(group, topic) === 'end'
@@ -244,10 +256,10 @@ function ofGroup({ did, group, resumption }, topic) {
 function ofKept({ topic, count, isExact }) {
   if (count === null) return t('play.say.kept.reading')
 
-  const own = messagesTo(topic).at(-1)
+  const userMessage = messagesTo(topic).at(-1)
   const stored = t(isExact ? 'play.say.kept.count' : 'play.say.kept.atMost', { count })
-  const messages = own
-    ? rich('play.say.kept.withOwn', { stored, text: quoted(own.label) })
+  const messages = userMessage
+    ? rich('play.say.kept.withOwn', { stored, text: quoted(userMessage.label) })
     : t('play.say.kept.withoutOwn', { stored })
 
   const groups = ownGroups(topic).filter((group) => startOfGroup(group, topic) === 'commit')

@@ -24,7 +24,7 @@ export class Tail {
   contents = new Map()
 
   #isReading = false
-  /** The last read has failed, or found another under way. */
+  /** True if the last read has failed, or was skipped because another was under way. */
   hasMissed = false
 
   /**
@@ -37,7 +37,7 @@ export class Tail {
   }
 
   /**
-   * Reads what it lacks of these offsets, and forgets those before them. True if it has learnt something.
+   * Reads the offsets in this range that it lacks, and forgets earlier ones. Resolves with true if it has added any.
    * @param {number} from
    * @param {number} to exclusive, at most the high watermark
    */
@@ -47,6 +47,7 @@ export class Tail {
     if (app.source.can('rewind')) return false
     this.hasMissed = this.#isReading
     if (this.#isReading) return false
+
     for (const offset of contents.keys()) if (offset < from) contents.delete(offset)
     const before = contents.size
     this.#isReading = true
@@ -56,7 +57,7 @@ export class Tail {
         const request = { topic, partition, offset, maxBytes: READ_BYTES, timeout: READ_TIMEOUT_MS }
         const batches = decodeBatches((await app.source.fetchBatches(request)).bytes)
         if (!batches.length) break
-        const decoding = Promise.all(batches.flatMap((batch) => this.#take(batch, offset, to)))
+        const decoding = Promise.all(batches.flatMap((batch) => this.#addBatch(batch, offset, to)))
         // Later records must not wait for the registry's wasm, which may be slow to come.
         await Promise.race([decoding, new Promise((resolve) => setTimeout(resolve, DECODE_WAIT_MS))])
         // What compaction has removed is in no batch.
@@ -76,7 +77,7 @@ export class Tail {
    * @param {number} from
    * @param {number} to
    */
-  #take({ control, messages }, from, to) {
+  #addBatch({ control, messages }, from, to) {
     const decoding = []
     for (const message of messages) {
       const { offset, key, value } = message

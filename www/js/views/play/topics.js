@@ -13,19 +13,19 @@ import { isActive } from '../../work/members.js'
  * The sum of a topic's end offsets.
  * @param {string} topic
  */
-const sizeOf = (topic) => app.store.sources.partitions(topic).reduce((sum, known) => sum + endOf(known), 0)
+const sizeOf = (topic) => app.store.sources.partitions(topic).reduce((sum, partition) => sum + endOf(partition), 0)
 
 /** Holds Play's topic, and draws the form that changes it. */
 export class TopicChooser {
   #host
   #form
-  #isNaming = false
+  #isCreating = false
 
   /**
    * The size of each topic when Play was left; Infinity while it grows by itself.
    * @type {Map<string, number>}
    */
-  #sizes = new Map()
+  #sizesWhenLeft = new Map()
 
   /**
    * @param {HTMLElement & { topic: string, requestUpdate: () => void, updateComplete: Promise<unknown>, choose: (topic:
@@ -41,32 +41,37 @@ export class TopicChooser {
   }
 
   leave() {
-    const isFed = (/** @type {string} */ topic) => clientsOf(topic).some((one) => one.group === null && isActive(one))
-    this.#sizes = new Map(app.store.userTopics().map((topic) => [topic, isFed(topic) ? Infinity : sizeOf(topic)]))
+    const hasRunningProducer = (/** @type {string} */ topic) =>
+      clientsOf(topic).some((one) => one.group === null && isActive(one))
+    this.#sizesWhenLeft = new Map(
+      app.store.userTopics().map((topic) => [topic, hasRunningProducer(topic) ? Infinity : sizeOf(topic)]),
+    )
   }
 
   /** The topic that was created or written to while Play was away, or else the one that was chosen last. */
   preferred() {
     const { store, demo } = app
     const topics = store.userTopics()
-    const changed = topics.filter((topic) => topic !== demo.topic && sizeOf(topic) > (this.#sizes.get(topic) ?? -1))
+    const changed = topics.filter(
+      (topic) => topic !== demo.topic && sizeOf(topic) > (this.#sizesWhenLeft.get(topic) ?? -1),
+    )
     const chosen = topics.find((topic) => topic === store.selectedTopic)
     if (chosen && (chosen !== this.#host.topic || changed.includes(chosen))) return chosen
-    return changed.find((topic) => !this.#sizes.has(topic)) ?? changed[0] ?? chosen ?? topics[0] ?? ''
+    return changed.find((topic) => !this.#sizesWhenLeft.has(topic)) ?? changed[0] ?? chosen ?? topics[0] ?? ''
   }
 
   /**
-   * @param {boolean} isNaming
-   * @param {string} focused
+   * @param {boolean} isCreating
+   * @param {string} focusSelector
    */
-  async #name(isNaming, focused) {
-    this.#isNaming = isNaming
+  async #toggleNewTopicForm(isCreating, focusSelector) {
+    this.#isCreating = isCreating
     this.#form.errors = {}
     this.#form.set('topic', '')
     this.#form.say('')
     await this.#host.updateComplete
     await /** @type {import('lit').LitElement | null} */ (this.#host.querySelector('tabmq-picture'))?.updateComplete
-    const element = /** @type {HTMLElement | null} */ (this.#host.querySelector(focused))
+    const element = /** @type {HTMLElement | null} */ (this.#host.querySelector(focusSelector))
     element?.focus()
   }
 
@@ -75,13 +80,13 @@ export class TopicChooser {
     this.#form.submit(event, async ({ topic, partitions }, signal) => {
       if (!topic.trim()) throw Object.assign(new Error(t('form.needed')), { field: 'topic' })
       await this.#host.create(topic.trim(), signal, Number(partitions))
-      this.#name(false, '[name=message]')
+      this.#toggleNewTopicForm(false, '[name=message]')
     })
   }
 
   view() {
-    const close = () => this.#name(false, '[data-do=new-topic]')
-    if (this.#isNaming)
+    const close = () => this.#toggleNewTopicForm(false, '[data-do=new-topic]')
+    if (this.#isCreating)
       return html`<form
         class="play-new-topic"
         novalidate
@@ -106,7 +111,12 @@ export class TopicChooser {
               </select>`
           : t('play.noTopic')
       }
-      <button type="button" class="quiet" data-do="new-topic" @click=${() => this.#name(true, '.play-new-topic input')}>
+      <button
+        type="button"
+        class="quiet"
+        data-do="new-topic"
+        @click=${() => this.#toggleNewTopicForm(true, '.play-new-topic input')}
+      >
         + ${t('play.newTopic')}
       </button>`
   }

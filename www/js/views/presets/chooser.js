@@ -46,7 +46,7 @@ export async function choosePreset(broker, id) {
   await stylesReady()
   const job = new Job({ requestUpdate: () => dialog.update() })
   /**
-   * The preset whose place is taken, and the names of what is there.
+   * The chosen preset if something is in its way, and the names of what that is.
    * @type {{ preset: Preset, names: string[] } | null}
    */
   let conflict = null
@@ -62,6 +62,7 @@ export async function choosePreset(broker, id) {
         return void ((await runPreset(preset.scenario, () => hintOf(preset), signal)) && dialog.close())
       if (broker === 'activemq' && !answer && (await (await import('../../queues/first-visit.js')).isOnlyFirstSetup()))
         answer = 'replace'
+
       const names = answer ? [] : await namesInTheWay(preset.scenario)
       if (names.length) return void (conflict = { preset, names })
       const { scenario } = preset
@@ -84,7 +85,7 @@ export async function choosePreset(broker, id) {
 
   /** @param {{ preset: Preset, names: string[] }} conflict */
   function question({ preset, names }) {
-    const there = { names: clipped(names.join(', '), NAMES_CHARS), vhost: preset.scenario.rabbitmq[0]?.vhost }
+    const params = { names: clipped(names.join(', '), NAMES_CHARS), vhost: preset.scenario.rabbitmq[0]?.vhost }
     /** @param {'add' | 'replace' | 'open'} answer */
     const button = (answer) =>
       html`<button
@@ -95,7 +96,7 @@ export async function choosePreset(broker, id) {
       >
         ${t(`preset.answer.${answer}`)}
       </button>`
-    return html`<p data-conflict>${t(broker === 'rabbitmq' ? 'preset.inVhost' : 'preset.inBroker', there)}</p>
+    return html`<p data-conflict>${t(broker === 'rabbitmq' ? 'preset.inVhost' : 'preset.inBroker', params)}</p>
       <div class="row end">
         <button type="button" data-answer="cancel" @click=${() => dialog.close()}>${t('dialog.cancel')}</button>
         ${button('replace')} ${button(broker === 'rabbitmq' ? 'open' : 'add')}
@@ -125,6 +126,7 @@ export async function choosePreset(broker, id) {
       }
       ${job.view('preset')}`,
   })
+
   const named = [...systems, ...presets].find((preset) => preset.id === id)
   if (named) void choose(named)
   const chosen = await dialog.closed
@@ -140,14 +142,14 @@ async function namesInTheWay({ broker, rabbitmq }) {
   if (broker === 'kafka') return []
   const { describe } = await import('../../queues/setup.js')
   /** @type {Setup | undefined} */
-  const there =
+  const existing =
     broker === 'rabbitmq'
       ? (await describe('rabbitmq')).find(({ vhost }) => vhost === rabbitmq[0].vhost)
       : (await describe('activemq'))[0]
-  if (!there) return []
-  const clients = there.services.map(({ name }) => name)
-  if (!('definitions' in there)) return [...there.queues, ...there.topics, ...clients]
-  const { exchanges, queues } = there.definitions
+  if (!existing) return []
+  const clients = existing.services.map(({ name }) => name)
+  if (!('definitions' in existing)) return [...existing.queues, ...existing.topics, ...clients]
+  const { exchanges, queues } = existing.definitions
   return [...[...exchanges, ...queues].map(({ name }) => name), ...clients]
 }
 

@@ -46,7 +46,7 @@ export function preview(rows, key, count) {
 }
 
 /**
- * A first row of only words may be data, and nothing in the file tells.
+ * Shows the row that was taken as the header. A first row of only words may be data, and only the user can tell.
  * @param {string[]} columns
  */
 export function header(columns) {
@@ -62,12 +62,12 @@ export const skipped = (reading) =>
   [...reading.skipped].map(([cause, { count, first }]) => {
     const more = count > first.length ? '…' : ''
     const lineOf = (/** @type {{ line: number }} */ { line }) => t('produce.line', { line: String(line) })
-    const said = t(`produce.skipped.${cause}`, { count })
+    const causeText = t(`produce.skipped.${cause}`, { count })
     return html`<div class="skipped-rows" data-skipped=${cause}>
       ${
         first.every(({ text }) => !text)
-          ? html`<p class="note">${said}: ${first.map(lineOf).join(', ')}${more}</p>`
-          : html`<p class="note warn">${said}:</p>
+          ? html`<p class="note">${causeText}: ${first.map(lineOf).join(', ')}${more}</p>`
+          : html`<p class="note warn">${causeText}:</p>
               <ul>
                 ${first.map((row) => html`<li>${lineOf(row)}: <bdi class="mono">${row.text}</bdi></li>`)}
                 ${more ? html`<li>${more}</li>` : ''}

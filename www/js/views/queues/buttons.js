@@ -34,7 +34,7 @@ export const addButton = (play, kind, label, run, isPossible = true) =>
   </button>`
 
 /**
- * Stands where a queue has no consumer.
+ * The button that takes the place of the consumers of a queue that has none.
  * @param {Stage} play
  * @param {() => unknown} run
  */
@@ -79,10 +79,10 @@ export function stopConsumers(play, consumers) {
 /**
  * @param {Stage} play
  * @param {'consumer' | 'producer'} kind
- * @param {Consumer} own
+ * @param {Consumer} instance
  */
-function clientMenu(play, kind, own) {
-  const { name, service, isWanted } = own
+function clientMenu(play, kind, instance) {
+  const { name, service, isWanted } = instance
   const { services } = play
   const action = isWanted ? 'kill' : 'start'
   const toggle = () =>
@@ -91,7 +91,7 @@ function clientMenu(play, kind, own) {
       if (isWanted) await services.crash(service.name, name)
     })
   const stop = () => {
-    if (kind === 'consumer') return stopConsumers(play, [own])
+    if (kind === 'consumer') return stopConsumers(play, [instance])
     play.sentence.begin(null)
     return services.stop(service.name, name)
   }
@@ -110,13 +110,13 @@ function clientMenu(play, kind, own) {
 
 /**
  * @param {Stage} play
- * @param {Consumer} own
+ * @param {Consumer} instance
  * @param {Outcome} outcome
  */
-function settle(play, own, outcome) {
-  if (!own.held.length) return
-  say(play, outcome, own.name)
-  own.settle(outcome)
+function settle(play, instance, outcome) {
+  if (!instance.held.length) return
+  say(play, outcome, instance.name)
+  instance.settle(outcome)
 }
 
 /** @param {Stage} play */
@@ -124,21 +124,21 @@ const manualConsumers = ({ clients, vhost }) =>
   clients.isElsewhere ? [] : clients.consumers(vhost).filter(({ service }) => service.options.ack === 'manual')
 
 /**
- * Acks the message that has waited longest for the user. It is seen only while it has the focus.
+ * The button that acks the message that has waited longest for the user. It is visible only while it has the focus.
  * @param {Stage} play
  */
 export function nextAckButton(play) {
-  const all = manualConsumers(play)
-  const [own] = all.filter(({ held }) => held.length).sort((a, b) => a.held[0].id - b.held[0].id)
-  if (!all.length) return ''
+  const consumers = manualConsumers(play)
+  const [next] = consumers.filter(({ held }) => held.length).sort((a, b) => a.held[0].id - b.held[0].id)
+  if (!consumers.length) return ''
   return html`<button
     type="button"
     class="small queue-next-ack"
     data-do="ack"
-    aria-disabled=${!own}
-    @click=${() => own && play.act(() => settle(play, own, 'ack'))}
+    aria-disabled=${!next}
+    @click=${() => next && play.act(() => settle(play, next, 'ack'))}
   >
-    ${own ? t('build.ackNext', { name: own.name, text: own.held[0].text }) : t('build.ackNone')}
+    ${next ? t('build.ackNext', { name: next.name, text: next.held[0].text }) : t('build.ackNone')}
   </button>`
 }
 
@@ -151,7 +151,7 @@ export function nextAckButton(play) {
 export function clientParts(play, outcomes) {
   const { clients, vhost } = play
   // An instance has a card for each input, and the first one has the buttons.
-  const ownOf = (/** @type {Drawn & { isFurther?: boolean }} */ { label = '', isCaller, isFurther }) =>
+  const instanceOf = (/** @type {Drawn & { isFurther?: boolean }} */ { label = '', isCaller, isFurther }) =>
     isCaller || isFurther ? undefined : clients.find(vhost, label)
   return {
     journal: () => lastKnown(play.poll.silence),
@@ -167,28 +167,28 @@ export function clientParts(play, outcomes) {
         + ${t('play.producer')}
       </button>`,
     producer({ label, everyMs }) {
-      const own = everyMs ? clients.producers(vhost).find(({ name }) => name === label) : undefined
-      return own ? clientMenu(play, 'producer', own) : ''
+      const instance = everyMs ? clients.producers(vhost).find(({ name }) => name === label) : undefined
+      return instance ? clientMenu(play, 'producer', instance) : ''
     },
     consumer(drawn) {
-      const own = ownOf(drawn)
-      return own ? clientMenu(play, 'consumer', own) : ''
+      const instance = instanceOf(drawn)
+      return instance ? clientMenu(play, 'consumer', instance) : ''
     },
     deliveries(drawn) {
-      const own = ownOf(drawn)
-      if (!own || !manualConsumers(play).includes(own)) return ''
-      // The buttons keep the focus while there is no message, so they are not `disabled`.
+      const instance = instanceOf(drawn)
+      if (!instance || !manualConsumers(play).includes(instance)) return ''
+      // The buttons must keep the focus while there is no message, so they use `aria-disabled` and not `disabled`.
       const button = (/** @type {Outcome} */ outcome) =>
         html`<button
           type="button"
           class="small"
-          data-do="${outcome}-${own.name}"
-          aria-disabled=${!own.held.length}
-          @click=${() => play.act(() => settle(play, own, outcome))}
+          data-do="${outcome}-${instance.name}"
+          aria-disabled=${!instance.held.length}
+          @click=${() => play.act(() => settle(play, instance, outcome))}
         >
           ${t(`queues.do.${outcome}`)}
         </button>`
-      return html`<div class="queue-settle" role="group" aria-label=${t('queues.oldest', { name: own.name })}>
+      return html`<div class="queue-settle" role="group" aria-label=${t('queues.oldest', { name: instance.name })}>
         ${outcomes.map(button)}
       </div>`
     },

@@ -17,9 +17,9 @@ const LABEL_MAX = 24
  * @param {{ folded: unknown, notes: string[] }} fields
  */
 function options({ folded, notes }) {
-  const set = notes.filter(Boolean).join(', ')
+  const summary = notes.filter(Boolean).join(', ')
   return html`<details class="queue-options" data-more="options">
-    <summary>${t('build.options')}${set ? html` <small>${set}</small>` : ''}</summary>
+    <summary>${t('build.options')}${summary ? html` <small>${summary}</small>` : ''}</summary>
     <div>${folded}</div>
   </details>`
 }
@@ -30,15 +30,15 @@ export class Composer {
   #outbox
   #form
   /** The JSON of the message from which the form has its values. */
-  #source = ''
+  #sourceJson = ''
   /** True once the user has typed in the routing key, which may then be empty. */
-  #hasOwnKey = false
+  #hasTypedKey = false
 
   /** @param {import('./stage.js').Stage} stage */
   constructor(stage) {
     this.#stage = stage
     this.#outbox = new Outbox(stage)
-    this.#form = new Form({ requestUpdate: () => this.#edited() }, {}, stage.fields.rules)
+    this.#form = new Form({ requestUpdate: () => this.#onEdited() }, {}, stage.fields.rules)
   }
 
   get #saved() {
@@ -55,14 +55,15 @@ export class Composer {
     // The previous virtual host's scene stays until the next answer, and must not redirect the message.
     const fitted = (poll.value?.vhost ?? vhost) === vhost ? fields.fitted(offered, composer) : composer
     if (!fitted) return null
-    const isAsTyped = this.#hasOwnKey && composer && 'key' in composer && 'key' in fitted
+
+    const isAsTyped = this.#hasTypedKey && composer && 'key' in composer && 'key' in fitted
     const message = isAsTyped && fitted.exchange === composer.exchange ? { ...fitted, key: composer.key } : fitted
     const sample = composer?.text ? null : samples.find((one) => fields.routeOf(one) === fields.routeOf(message))
     return { ...message, text: sample?.text || message.text }
   }
 
   /**
-   * Null lets Play choose.
+   * Sets the form's message. With null, Play chooses one.
    * @param {Message | null} message
    */
   choose(message) {
@@ -72,14 +73,14 @@ export class Composer {
 
   /** Drops what was typed and is not valid. */
   reset() {
-    this.#source = ''
-    this.#hasOwnKey = false
+    this.#sourceJson = ''
+    this.#hasTypedKey = false
     this.#outbox.error = () => ''
     this.#stage.requestUpdate()
   }
 
   /**
-   * The message with another address.
+   * Gives the form's message another address.
    * @param {Partial<Message>} address
    */
   sendTo(address) {
@@ -87,21 +88,24 @@ export class Composer {
     if (before) this.choose(/** @type {Message} */ ({ ...before, text: '', ...address }))
   }
 
-  #edited() {
+  #onEdited() {
     const { fields, broker, vhost, sender } = this.#stage
     const { values } = this.#form
     this.#stage.requestUpdate()
-    const before = this.#source && /** @type {Message} */ (JSON.parse(this.#source))
+
+    const before = this.#sourceJson && /** @type {Message} */ (JSON.parse(this.#sourceJson))
     if (!before || Object.entries(fields.rules).some(([name, rule]) => rule(values[name], values))) return
     const typed = fields.messageOf(values, before.text)
     if (JSON.stringify(fields.valuesOf(typed)) === JSON.stringify(fields.valuesOf(before))) return
+
     if (fields.routeOf(typed) !== fields.routeOf(before)) typed.text = ''
     if (before.awaitsReply && !typed.awaitsReply && sender.awaitsReplies && !sender.unconfirmed) sender.end('crashed')
     if ('key' in typed && 'key' in before && typed.exchange !== before.exchange)
       return this.choose({ ...typed, key: '' })
-    this.#hasOwnKey ||= 'key' in typed && 'key' in before && typed.key !== before.key
+
+    this.#hasTypedKey ||= 'key' in typed && 'key' in before && typed.key !== before.key
     formsOf(broker).set(vhost, { composer: typed })
-    this.#source = JSON.stringify(this.message)
+    this.#sourceJson = JSON.stringify(this.message)
   }
 
   /** @param {Event} event */
@@ -146,17 +150,18 @@ export class Composer {
     </ol>`
   }
 
-  /** @param {unknown} afterSend comes right after Send in the order of the Tab key */
+  /** @param {unknown} afterSend what comes right after the Send button in the order of the Tab key */
   view(afterSend) {
     const { fields, offered, broker, vhost } = this.#stage
     const { message } = this
     const form = this.#form
     formsOf(broker).current.set(vhost, message)
-    if (message && JSON.stringify(message) !== this.#source) {
+    if (message && JSON.stringify(message) !== this.#sourceJson) {
       form.values = fields.valuesOf(message)
       form.errors = {}
-      this.#source = JSON.stringify(message)
+      this.#sourceJson = JSON.stringify(message)
     }
+
     const parts = message && fields.fields(form, offered)
     return html`<form
       class="play-form queue-form"

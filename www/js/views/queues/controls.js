@@ -57,6 +57,7 @@ export function dropOf(play, scene, from, to) {
       run: () => addConsumer(play, { kind: from.kind === 'queue' ? 'queue' : 'exchange', name: from.name }),
     }
   }
+
   // A drag from a queue to an exchange means the same binding.
   const [source, end] = from.kind === 'queue' ? [to, from] : [from, to]
   if (source.kind !== 'exchange' || !source.name || !end.name) return null
@@ -65,6 +66,7 @@ export function dropOf(play, scene, from, to) {
   if (end.kind === 'queue' && queue?.exclusive && !owner) return null
   const target = { kind: /** @type {Target['kind']} */ (end.kind), name: end.name, owner }
   const label = t('build.drop', { source: source.name, destination: owner ?? end.name })
+
   // A fanout exchange needs no key, so there is nothing to ask.
   const isFanout = scene.exchanges.some(({ name, type }) => name === source.name && type === 'fanout')
   const bindNow = () => attempt(label, () => bind(play.vhost, bindingOf(scene, source.name, ''), target))
@@ -81,39 +83,39 @@ export function partsOf(play, scene) {
   /** @type {(kind: string, name: string) => Entry} */
   const inspect = (kind, name) => ['inspect', t('nav.inspect'), () => navigate(hrefOf(kind, vhost, name))]
   /** @type {(kind: 'queue' | 'exchange', name: string, type?: string) => Entry} */
-  const deletes = (kind, name, type) => [
+  const deleteEntry = (kind, name, type) => [
     'delete',
     t('topics.delete'),
     async () => (await remove(vhost, kind, name, type)) && play.focusOn(`add-${kind}`),
   ]
   /** @type {(kind: string, run: () => unknown) => unknown} */
-  const adds = (kind, run) => addButton(play, kind, t(`queues.add.${kind}`), run)
+  const buttonToAdd = (kind, run) => addButton(play, kind, t(`queues.add.${kind}`), run)
   return {
     ...clientParts(play, ['ack', 'requeue', 'reject']),
     server: () => html`${play.vhostControls()} ${serverButton()}`,
-    exchanges: () => adds('exchange', () => play.ask((scene) => addExchange(vhost, scene))),
-    queues: () => adds('queue', () => play.ask((scene) => addQueue(vhost, scene))),
-    consumers: () => adds('consumer', () => addConsumer(play)),
+    exchanges: () => buttonToAdd('exchange', () => play.ask((scene) => addExchange(vhost, scene))),
+    queues: () => buttonToAdd('queue', () => play.ask((scene) => addQueue(vhost, scene))),
+    consumers: () => buttonToAdd('consumer', () => addConsumer(play)),
     reader: ({ name, exclusive }) =>
       exclusive ? '' : readerButton(play, () => addConsumer(play, { kind: 'queue', name })),
     exchange({ name }) {
-      const binds = () => askBinding(play, { source: name })
+      const askToBind = () => askBinding(play, { source: name })
       return html`${menu(play, { kind: 'exchange', name }, exchangeName(name), [
         ['send', t('queues.sendHere'), () => composer.sendTo({ exchange: name, key: '' })],
-        name !== '' && ['bind', `${t('queues.bind')}…`, binds],
+        name !== '' && ['bind', `${t('queues.bind')}…`, askToBind],
         name !== '' && ['consume', t('build.add.subscriber'), () => addConsumer(play, { kind: 'exchange', name })],
         inspect('exchange', name),
-        !/^(amq\.|$)/.test(name) && deletes('exchange', name),
+        !/^(amq\.|$)/.test(name) && deleteEntry('exchange', name),
       ])}
-      ${name && server.isUp ? handle(play, t('build.handle.exchange', { name }), binds) : ''}`
+      ${name && server.isUp ? handle(play, t('build.handle.exchange', { name }), askToBind) : ''}`
     },
     queue({ name, type, exclusive }) {
       const consume = () => addConsumer(play, { kind: 'queue', name })
       const isBindable = !exclusive || temporaryOwner(scene, name) !== undefined
-      const binds = () => askBinding(play, { source: play.exchange, to: { kind: 'queue', name } })
+      const askToBind = () => askBinding(play, { source: play.exchange, to: { kind: 'queue', name } })
       return html`${menu(play, { kind: 'queue', name }, queueLabel(scene, name), [
         !exclusive && ['consume', t('queues.add.consumer'), consume],
-        isBindable && ['bind', `${t('queues.bind')}…`, binds],
+        isBindable && ['bind', `${t('queues.bind')}…`, askToBind],
         app.isPlayground &&
           !exclusive &&
           type !== 'stream' &&
@@ -124,7 +126,7 @@ export function partsOf(play, scene) {
           ],
         inspect('queue', name),
         !exclusive && type !== 'stream' && ['purge', t('queues.purge'), () => purge(vhost, name)],
-        !exclusive && deletes('queue', name, type),
+        !exclusive && deleteEntry('queue', name, type),
       ])}
       ${exclusive || !server.isUp ? '' : handle(play, t('build.handle.queue', { name }), consume)}`
     },

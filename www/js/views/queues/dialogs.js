@@ -21,8 +21,8 @@ import { exchangeName, keyText } from '../picture/queues/cards.js'
  * @typedef {import('../../kit/field.js').Rule} Rule
  * @typedef {import('../../kit/field.js').Form} Form
  * @typedef {'queue' | 'exchange'} Kind
- * @typedef {{ kind: Kind, name: string, owner?: string | undefined }} Target where a binding leads. owner: the page's
- *   consumer whose temporary queue it is
+ * @typedef {{ kind: Kind, name: string, owner?: string | undefined }} Target Where a binding leads. For a temporary
+ *   queue, `owner` is the page's consumer that it belongs to.
  */
 
 /** @type {Rule} */
@@ -96,7 +96,7 @@ const typeOf = (scene, exchange) => scene.exchanges.find(({ name }) => name && n
  * The fields `source` and `key` of a binding, as the type of its source needs them.
  * @param {Form} form
  * @param {Scene} scene
- * @param {{ isOptional?: boolean }} [look]
+ * @param {{ isOptional?: boolean }} [options]
  */
 function bindingFields(form, scene, { isOptional = false } = {}) {
   const type = typeOf(scene, form.values.source)
@@ -114,7 +114,7 @@ function bindingFields(form, scene, { isOptional = false } = {}) {
 }
 
 /**
- * For the field `key`.
+ * Validates a binding's field `key`, according to the type of the source exchange.
  * @param {Scene} scene
  * @returns {Rule}
  */
@@ -139,7 +139,8 @@ export function bindingOf(scene, exchange, key) {
 }
 
 /**
- * Only its own connection can bind a temporary queue, and it does so at each start.
+ * Changes the bindings of a temporary queue by editing its consumer's service. Only the queue's own connection can bind
+ * it, and that connection does so at each start.
  * @param {string} vhost
  * @param {string} owner
  * @param {(all: import('../../queues/types.js').TemporaryBinding[]) =>
@@ -155,20 +156,23 @@ async function changeTemporary(vhost, owner, change) {
     ({ exchange, key, ...rest }) =>
       /** @type {const} */ ({ kind: 'exchange', name: exchange, routingKey: key, ...rest }),
   )
+
   const system = clients.system(vhost)
   const queues = service.inputs.filter(({ kind }) => kind === 'queue')
   await system.put({ ...system.get(service.name), inputs: [...queues, ...exchanges] })
 }
 
 /** @param {Record<string, unknown>} table */
-const sorted = (table) => JSON.stringify(Object.entries(table).sort(([a], [b]) => (a < b ? -1 : 1)))
+const canonicalJson = (table) => JSON.stringify(Object.entries(table).sort(([a], [b]) => (a < b ? -1 : 1)))
 
 /**
  * @param {import('../../queues/types.js').TemporaryBinding[]} all
  * @param {{ exchange: string, key: string, arguments: Record<string, unknown> }} binding
  */
-const without = (all, { exchange, key, arguments: given }) =>
-  all.filter((one) => one.exchange !== exchange || one.key !== key || sorted(one.arguments) !== sorted(given))
+const withoutBinding = (all, { exchange, key, arguments: given }) =>
+  all.filter(
+    (one) => one.exchange !== exchange || one.key !== key || canonicalJson(one.arguments) !== canonicalJson(given),
+  )
 
 /**
  * @param {string} vhost
@@ -176,9 +180,9 @@ const without = (all, { exchange, key, arguments: given }) =>
  * @param {Target} to
  */
 export async function bind(vhost, binding, { kind, name, owner }) {
-  if (owner) return changeTemporary(vhost, owner, (all) => [...without(all, binding), binding])
-  const given = { routing_key: binding.key, arguments: binding.arguments }
-  await server.api('POST', path`bindings/${vhost}/e/${binding.exchange}/${kind[0]}/${name}`, given)
+  if (owner) return changeTemporary(vhost, owner, (all) => [...withoutBinding(all, binding), binding])
+  const body = { routing_key: binding.key, arguments: binding.arguments }
+  await server.api('POST', path`bindings/${vhost}/e/${binding.exchange}/${kind[0]}/${name}`, body)
 }
 
 /** Stands for the default exchange in a select, where '' is none. */
@@ -188,19 +192,20 @@ const DEFAULT_EXCHANGE = 'amq.default'
  * Adds a queue, or changes one.
  * @param {string} vhost
  * @param {Scene} scene
- * @param {string} [edited] its name
+ * @param {string} [edited] the name of the queue to change
  */
 export function addQueue(vhost, scene, edited) {
   const queue = scene.queues.find(({ name }) => name === edited)
-  const had = (/** @type {string} */ name) => spelled(queue?.arguments[name] ?? '')
+  const currentArgument = (/** @type {string} */ name) => spelled(queue?.arguments[name] ?? '')
   const exchanges = () => [
     { value: '', label: t('queues.none') },
     { value: DEFAULT_EXCHANGE, label: exchangeName('') },
     ...exchangesOf(scene),
   ]
+
   /** @param {Record<string, string>} values */
   async function work({ name, type, deadLetters, deadKey, limit, ttl, length, isSingle, source, key }) {
-    const all = {
+    const allArguments = {
       ...queue?.arguments,
       'x-queue-type': type,
       'x-dead-letter-exchange': deadLetters === DEFAULT_EXCHANGE ? '' : deadLetters || null,
@@ -210,20 +215,25 @@ export function addQueue(vhost, scene, edited) {
       'x-max-length': length ? Number(length) : null,
       'x-single-active-consumer': isSingle ? true : null,
     }
-    const given = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null))
-    if (queue) await redeclare(vhost, name, given)
-    else await server.api('PUT', path`queues/${vhost}/${name}`, { durable: true, arguments: given })
+    const setArguments = Object.fromEntries(Object.entries(allArguments).filter(([, value]) => value !== null))
+
+    if (queue) await redeclare(vhost, name, setArguments)
+    else await server.api('PUT', path`queues/${vhost}/${name}`, { durable: true, arguments: setArguments })
     if (source) await bind(vhost, bindingOf(scene, source, key), { kind: 'queue', name })
     return name
   }
+
   return openForm({
     title: () => queue?.name ?? t('queues.newQueue'),
     action: () => t(queue ? 'queues.apply' : 'play.create'),
     values: {
       ...{ name: queue?.name ?? '', source: '', key: '', type: queue?.type ?? 'classic' },
-      deadLetters: queue?.arguments['x-dead-letter-exchange'] === '' ? DEFAULT_EXCHANGE : had('x-dead-letter-exchange'),
-      ...{ deadKey: had('x-dead-letter-routing-key'), limit: had('x-delivery-limit') },
-      ...{ ttl: had('x-message-ttl'), length: had('x-max-length') },
+      deadLetters:
+        queue?.arguments['x-dead-letter-exchange'] === ''
+          ? DEFAULT_EXCHANGE
+          : currentArgument('x-dead-letter-exchange'),
+      ...{ deadKey: currentArgument('x-dead-letter-routing-key'), limit: currentArgument('x-delivery-limit') },
+      ...{ ttl: currentArgument('x-message-ttl'), length: currentArgument('x-max-length') },
       isSingle: queue?.arguments['x-single-active-consumer'] ? 'on' : '',
     },
     rules: {
@@ -265,17 +275,21 @@ export function addBinding(vhost, scene, targets, { source, to }) {
       ? t('build.target.temporary', { name: one.owner })
       : t(`build.target.${one.kind}`, { name: one.name }),
   }))
-  const first = to ?? targets.find(({ kind, name }) => kind === 'queue' || name !== source) ?? targets[0]
+  const initialTarget = to ?? targets.find(({ kind, name }) => kind === 'queue' || name !== source) ?? targets[0]
   return openForm({
     title: () => t('build.newBinding'),
     action: () => t('queues.bind'),
-    values: { source: source || exchangesOf(scene)[0], key: '', destination: valueOf(first) },
+    values: { source: source || exchangesOf(scene)[0], key: '', destination: valueOf(initialTarget) },
     rules: { key: bindingRule(scene) },
     fields: (form) =>
       html`${field(form, 'destination', { label: t('build.bindWhat'), type: 'select', options })}
       ${bindingFields(form, scene)}`,
     async work({ source, key, destination }) {
-      await bind(vhost, bindingOf(scene, source, key), targets.find((one) => valueOf(one) === destination) ?? first)
+      await bind(
+        vhost,
+        bindingOf(scene, source, key),
+        targets.find((one) => valueOf(one) === destination) ?? initialTarget,
+      )
       return source
     },
   }).closed
@@ -291,28 +305,33 @@ export async function unbind(vhost, binding, owner) {
   owner ??= clientsOf('rabbitmq')
     .consumers(vhost)
     .find((one) => one.temporaryQueue === destination)?.name
+
   const title = t('queues.unbindTitle', { source, destination: owner ?? destination })
   const key = keyText(binding) || t('queues.emptyKey')
   if (!(await confirm({ title, text: t('queues.unbindText', { key }), action: t('queues.unbind'), danger: true })))
     return false
-  const between = path`bindings/${vhost}/e/${source}/${destination_type[0]}/${destination}`
+
+  const bindingsPath = path`bindings/${vhost}/e/${source}/${destination_type[0]}/${destination}`
   return attempt(t('queues.unbind'), async () => {
     if (owner)
-      return changeTemporary(vhost, owner, (all) => without(all, { ...binding, exchange: source, key: routing_key }))
+      return changeTemporary(vhost, owner, (all) =>
+        withoutBinding(all, { ...binding, exchange: source, key: routing_key }),
+      )
+
     /** @type {(Binding & { properties_key: string })[]} */
-    const all = await getExact(between)
-    const alike = all.filter((one) => one.routing_key === routing_key)
-    const wanted = sorted(binding.arguments)
-    // Inspect's tables have rounded 64-bit integers.
-    const found =
-      alike.find((one) => sorted(one.arguments) === wanted) ??
-      alike.find((one) => JSON.stringify(JSON.parse(sorted(one.arguments))) === wanted)
-    if (found) await server.api('DELETE', `${between}/${encodeURIComponent(found.properties_key)}`)
+    const all = await getExact(bindingsPath)
+    const withSameKey = all.filter((one) => one.routing_key === routing_key)
+    const wanted = canonicalJson(binding.arguments)
+    // A binding from Inspect's tables has its 64-bit integers rounded, so fall back on comparing rounded values.
+    const match =
+      withSameKey.find((one) => canonicalJson(one.arguments) === wanted) ??
+      withSameKey.find((one) => JSON.stringify(JSON.parse(canonicalJson(one.arguments))) === wanted)
+    if (match) await server.api('DELETE', `${bindingsPath}/${encodeURIComponent(match.properties_key)}`)
   })
 }
 
 /**
- * A confirmation's text, and the page's services that go with what is deleted.
+ * Appends to a confirmation's text the names of the page's producers that are deleted as well.
  * @param {string} text
  * @param {{ name: string }[]} producers
  */
@@ -333,21 +352,21 @@ export async function remove(vhost, kind, name, type) {
   const producers = clientsOf('rabbitmq')
     .system(vhost)
     .dependentOn((place) => place.kind === kind && place.name === name)
-  const isSure = await confirm({
+  const isConfirmed = await confirm({
     title,
     text: withProducers(t(`queues.deleteText.${type === 'stream' ? type : kind}`), producers),
     action,
     danger: true,
   })
-  return isSure && attempt(action, () => deleteWithClients(vhost, path`${kind}s/${vhost}/${name}`))
+  return isConfirmed && attempt(action, () => deleteWithClients(vhost, path`${kind}s/${vhost}/${name}`))
 }
 
 /** @param {string} vhost */
 export async function removeVhost(vhost) {
   const title = t('queues.deleteTitle', { name: vhost })
   const action = t('topics.delete')
-  const isSure = await confirm({ title, text: t('queues.deleteText.vhost'), action, danger: true })
-  return isSure && attempt(action, () => deleteWithClients(vhost, path`vhosts/${vhost}`))
+  const isConfirmed = await confirm({ title, text: t('queues.deleteText.vhost'), action, danger: true })
+  return isConfirmed && attempt(action, () => deleteWithClients(vhost, path`vhosts/${vhost}`))
 }
 
 /**
@@ -367,6 +386,6 @@ async function deleteWithClients(vhost, address) {
 export async function purge(vhost, name, shown = name) {
   const title = t('queues.purgeTitle', { name: shown })
   const action = t('queues.purge')
-  const isSure = await confirm({ title, text: t('queues.purgeText'), action, danger: true })
-  return isSure && attempt(action, () => server.api('DELETE', path`queues/${vhost}/${name}/contents`))
+  const isConfirmed = await confirm({ title, text: t('queues.purgeText'), action, danger: true })
+  return isConfirmed && attempt(action, () => server.api('DELETE', path`queues/${vhost}/${name}/contents`))
 }

@@ -1,4 +1,4 @@
-// Dragging from one card of Play's picture to another. A mouse can start anywhere on a card, and a finger on its
+// Dragging from one card of Play's picture to another. A mouse can start anywhere on a card, but a finger only on its
 // handle, so that the page still scrolls. The handle is also a button, whose dialog does the same.
 import { html, render, svg } from 'lit'
 import { css } from '../../kit/css.js'
@@ -15,9 +15,9 @@ import { css } from '../../kit/css.js'
  * @property {number} y
  */
 
-/** A press becomes a drag after so many px. */
+/** A press becomes a drag after this many px. */
 const THRESHOLD_PX = 8
-/** So near to the window's top or bottom, the page scrolls by a step in each frame. */
+/** Within this distance of the window's top or bottom, the page scrolls by `STEP_PX` in each frame. */
 const EDGE_PX = 60
 const STEP_PX = 10
 const CARDS = '[data-node^="exchange:"], [data-node^="queue:"]'
@@ -70,7 +70,7 @@ class Drag {
   #listening = new AbortController()
 
   /**
-   * Has the line; null until the pointer has moved.
+   * The overlay with the drag's line. It is null until the pointer has moved far enough.
    * @type {HTMLElement | null}
    */
   #layer = null
@@ -90,28 +90,29 @@ class Drag {
     this.#from = endOf(card)
     this.#start = this.#pointer = start
     const options = { signal: this.#listening.signal, capture: true }
-    const own = (/** @type {(event: PointerEvent) => void} */ listener) => (/** @type {PointerEvent} */ event) =>
-      event.pointerId === start.pointerId && listener(event)
+    const forThisPointer =
+      (/** @type {(event: PointerEvent) => void} */ listener) => (/** @type {PointerEvent} */ event) =>
+        event.pointerId === start.pointerId && listener(event)
     document.addEventListener(
       'pointermove',
-      own((event) => this.#moved(event)),
+      forThisPointer((event) => this.#onPointerMove(event)),
       options,
     )
     document.addEventListener(
       'pointerup',
-      own((event) => this.#released(event)),
+      forThisPointer((event) => this.#onPointerUp(event)),
       options,
     )
     document.addEventListener(
       'pointercancel',
-      own(() => this.#end()),
+      forThisPointer(() => this.#end()),
       options,
     )
     document.addEventListener('keydown', ({ key }) => key === 'Escape' && this.#end(), options)
   }
 
   /** @param {PointerEvent} event */
-  #moved(event) {
+  #onPointerMove(event) {
     this.#pointer = event
     if (this.#layer || Math.hypot(event.x - this.#start.x, event.y - this.#start.y) < THRESHOLD_PX) return
     this.#layer = Object.assign(document.createElement('div'), { className: 'queue-drag', ariaHidden: 'true' })
@@ -123,12 +124,13 @@ class Drag {
   }
 
   /** @param {PointerEvent} event */
-  #released(event) {
+  #onPointerUp(event) {
     if (!this.#layer) return this.#end()
     this.#pointer = event
-    this.#aim()
+    this.#findTarget()
     const drop = this.#drop
     this.#end()
+
     // The browser sends a click if the drag has ended on the element on which it began.
     const swallow = (/** @type {Event} */ click) => click.stopPropagation()
     this.#stage.addEventListener('click', swallow, true)
@@ -137,16 +139,17 @@ class Drag {
   }
 
   /** Marks the possible targets, and finds the one below the pointer. */
-  #aim() {
+  #findTarget() {
     const stage = this.#stage
     const { x, y } = this.#pointer
     const below = document.elementFromPoint(x, y)
     const server = stage.querySelector('.qp-server')?.getBoundingClientRect()
-    const isBeside = server && x > server.right && y > server.top && y < server.bottom
+    const isRightOfServer = server && x > server.right && y > server.top && y < server.bottom
     const card = below?.closest(CARDS)
     const toConsumers = stage.dropOf(this.#from, { kind: 'consumers', name: '' })
-    const isAtConsumers = !card && (isBeside || below?.closest(CONSUMERS))
+    const isAtConsumers = !card && (isRightOfServer || below?.closest(CONSUMERS))
     this.#drop = card ? stage.dropOf(this.#from, endOf(card)) : isAtConsumers ? toConsumers : null
+
     /** @type {(element: Element, isPossible: unknown, isBelow: unknown) => void} */
     const mark = (element, isPossible, isBelow) =>
       isPossible ? element.setAttribute('data-drop', isBelow ? 'here' : '') : element.removeAttribute('data-drop')
@@ -162,7 +165,7 @@ class Drag {
     if (!this.#card.isConnected) return this.#end()
     const { x, y } = this.#pointer
     if (y < EDGE_PX || y > innerHeight - EDGE_PX) scrollBy(0, y < EDGE_PX ? -STEP_PX : STEP_PX)
-    this.#aim()
+    this.#findTarget()
     const box = (this.#card.querySelector('[data-handle]') ?? this.#card).getBoundingClientRect()
     const line = svg`<line x1=${box.x + box.width / 2} y1=${box.y + box.height / 2} x2=${x} y2=${y} /><circle cx=${x} cy=${y} r="5" />`
     // The label stays within the window, and above a finger.

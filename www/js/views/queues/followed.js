@@ -30,7 +30,7 @@ export class Followed {
    * The queues to which it has come back from a consumer.
    * @type {Set<string>}
    */
-  #returned = new Set()
+  #requeuedIn = new Set()
 
   /**
    * The last delivery from each queue.
@@ -39,7 +39,8 @@ export class Followed {
   #sentTo = new Map()
 
   /**
-   * They are kept, since a log forgets and a consumer may be removed.
+   * The deliveries to the page's consumers. They are copied here, since a log drops entries and a consumer may be
+   * removed.
    * @type {Map<Delivery, Receiver & { queue: string }>}
    */
   deliveries = new Map()
@@ -56,12 +57,12 @@ export class Followed {
   /** @param {Exclude<TraceEvent, { type: 'routed' }>} event */
   hear(event) {
     this.#steps.set(event.queue, event)
-    if (event.type === 'requeued') this.#returned.add(event.queue)
+    if (event.type === 'requeued') this.#requeuedIn.add(event.queue)
     if (event.type === 'delivered') this.#sentTo.set(event.queue, { consumer: event.consumer })
   }
 
   /**
-   * The last step in a queue that was heard.
+   * The last known step in a queue.
    * @param {string} queue
    */
   stepIn(queue) {
@@ -74,7 +75,7 @@ export class Followed {
   }
 
   /**
-   * Its fate in each queue of which something is known.
+   * The message's outcome in each queue about which something is known.
    * @param {Scene} scene
    * @returns {QueueOutcome[]}
    */
@@ -88,7 +89,7 @@ export class Followed {
       if (sent?.consumer === id) sent.known = receiver
     }
     const queues = new Map(scene.queues.map((queue) => [queue.name, queue]))
-    return this.queues.flatMap((queue) => this.#fatesIn(queue, queues.get(queue)))
+    return this.queues.flatMap((queue) => this.#outcomesIn(queue, queues.get(queue)))
   }
 
   /**
@@ -96,21 +97,26 @@ export class Followed {
    * @param {Scene['queues'][0] | undefined} drawn
    * @returns {QueueOutcome[]}
    */
-  #fatesIn(queue, drawn) {
+  #outcomesIn(queue, drawn) {
     const step = this.#steps.get(queue)
     const isStream = drawn?.type === 'stream'
-    const all = [...this.deliveries].filter(([, receiver]) => receiver.queue === queue)
+    const deliveries = [...this.deliveries].filter(([, receiver]) => receiver.queue === queue)
     const isDeleted = !isStream && step?.type === 'acked'
     /** @returns {QueueOutcome | QueueOutcome[]} */
-    const fateOf = (/** @type {Delivery} */ { outcome, redelivered }, /** @type {Receiver} */ { name, needsAck }) => {
+    const outcomeOf = (
+      /** @type {Delivery} */ { outcome, redelivered },
+      /** @type {Receiver} */ { name, needsAck },
+    ) => {
       if (!needsAck) return { kind: 'received', queue, name, isDeleted: !isStream }
       if (outcome === 'ack') return { kind: 'acked', queue, name, isDeleted }
-      const isAgain = redelivered && (this.#returned.has(queue) || all.length > 1)
+      const isAgain = redelivered && (this.#requeuedIn.has(queue) || deliveries.length > 1)
       return outcome === null ? { kind: 'held', queue, name, isAgain } : []
     }
-    const received = all.flatMap(([delivery, receiver]) => fateOf(delivery, receiver))
+
+    const received = deliveries.flatMap(([delivery, receiver]) => outcomeOf(delivery, receiver))
     if (step?.type === 'dropped') return [{ kind: 'dropped', queue, reason: step.reason }]
     if (received.length || step?.type === 'deadLettered') return received
+
     if (step?.type === 'delivered' || step?.type === 'acked') {
       const sent = this.#sentTo.get(queue)
       const { name = '', isOwn = false, needsAck = false } = sent?.known ?? {}
@@ -119,9 +125,10 @@ export class Followed {
       if (!sent.known && sent.consumer !== null) return [{ kind: 'sent', queue }]
       return [{ kind: step.type === 'acked' && needsAck && name ? 'acked' : 'sent', queue, name, isDeleted }]
     }
+
     if (!drawn) return []
-    if (isStream) return all.length ? [] : [{ kind: 'waits', queue }]
-    // The trace may lose steps, so the scene must agree. It lists only the first messages of a queue.
+    if (isStream) return deliveries.length ? [] : [{ kind: 'waits', queue }]
+    // The trace may lose steps, so the scene must confirm that it waits. A scene has a queue's first messages only.
     const { messages, ready } = drawn
     const listed = messages.find(({ id }) => id === this.id)
     if (listed) return [{ kind: listed.pending ? 'pending' : 'waits', queue }]

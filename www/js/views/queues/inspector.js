@@ -98,7 +98,7 @@ export class Inspector extends View {
    * @abstract
    * @param {Row} _entry
    * @param {Details} _details
-   * @param {unknown} _features its panel
+   * @param {unknown} _features the panel of the entry's features, for the page to place
    * @returns {{ lead?: unknown, buttons?: unknown, main: unknown }}
    */
   page(_entry, _details, _features) {
@@ -123,14 +123,15 @@ export class Inspector extends View {
 
   /** @param {Row[]} entries */
   #list(entries) {
-    const own = entries.filter(({ isForeign }) => !isForeign)
-    const all = this.showsForeign ? entries : own
+    const native = entries.filter(({ isForeign }) => !isForeign)
+    const all = this.showsForeign ? entries : native
     const wanted = this.filter.trim().toLowerCase()
-    // Each virtual host has seven exchanges of the server's own, which would hide the user's.
+    // Sort the built-in exchanges last. Each virtual host has seven, which would hide the user's.
     const isBuiltIn = (/** @type {Row} */ { name }) => Number(this.#kind === 'exchange' && /^(amq\.|$)/.test(name))
     const rows = all
       .filter(({ name, vhost }) => `${name} ${vhost}`.toLowerCase().includes(wanted))
       .sort((a, b) => isBuiltIn(a) - isBuiltIn(b))
+
     /** @type {import('../../kit/table.js').Column<Row>[]} */
     const columns = [
       {
@@ -170,7 +171,7 @@ export class Inspector extends View {
         .columns=${columns}
         .empty=${all.length ? '' : emptyState(t('queues.noQueues'), html`<a class="button" href="#/rabbitmq">${t('nav.play')}</a>`)}
       ></tabmq-table>
-      ${foreignSwitch(entries.length - own.length, this)}
+      ${foreignSwitch(entries.length - native.length, this)}
     </section>`
   }
 
@@ -181,14 +182,14 @@ export class Inspector extends View {
   #entry(entry, details) {
     const { name, vhost, type } = entry
     const { lead, buttons, main } = this.page(entry, details, features(entry))
-    const deleted = async () => (await remove(vhost, this.#kind, name, type)) && navigate(`#/${this.#kind}s`)
+    const deleteEntry = async () => (await remove(vhost, this.#kind, name, type)) && navigate(`#/${this.#kind}s`)
     const isBuiltIn = this.#kind === 'exchange' && /^(amq\.|$)/.test(name)
     return html`<div class="head inspect-head">
         <h1><bdi>${exchangeName(name)}</bdi></h1>
         <p class="lead">${lead} ${lastKnown(this.poll.silence)}</p>
         <div class="row">
           ${buttons}
-          ${isBuiltIn ? '' : html`<button type="button" class="danger" data-do="delete" @click=${deleted}>${t('topics.delete')}</button>`}
+          ${isBuiltIn ? '' : html`<button type="button" class="danger" data-do="delete" @click=${deleteEntry}>${t('topics.delete')}</button>`}
         </div>
       </div>
       ${main}`
@@ -197,7 +198,7 @@ export class Inspector extends View {
   /**
    * @param {string} title
    * @param {Binding[]} bindings
-   * @param {'source' | 'destination'} end the one that is named
+   * @param {'source' | 'destination'} end the end of each binding that the table shows
    */
   bindings(title, bindings, end) {
     const { vhost } = this
@@ -244,7 +245,7 @@ export class Inspector extends View {
   }
 
   /**
-   * Shows the outcome of a change.
+   * Waits for a change, and then polls again to show its outcome.
    * @param {Promise<unknown>} change
    */
   async act(change) {

@@ -15,14 +15,14 @@ import { exchangesOf, shortText } from './dialogs.js'
  */
 /**
  * @template Message
- * @typedef {object} MessageFields what a broker has for its messages
+ * @typedef {object} MessageFields The fields of one broker's messages in Play's form.
  * @property {Record<string, import('../../kit/field.js').Rule>} rules
  * @property {(message: Message) => Values} valuesOf
  * @property {(values: Values, text: string) => Message} messageOf for values that pass the rules
  * @property {(scene: Scene, chosen: Message | null) => Message | null} fitted the chosen message if it can be sent, or
  *   else one that Play chooses; null if there is nowhere to send it
  * @property {(scene: Scene, message: Message) => { label: string, message: Message }[]} suggestions
- * @property {(message: Message) => string} routeOf the same for messages that take the same route
+ * @property {(message: Message) => string} routeOf a text that is equal for messages with the same route
  * @property {(message: Message) => { exchange: string } | { queue: string }} targetOf where its line leads in the
  *   picture
  * @property {(form: Form, scene: Scene) => { shown: unknown, folded: unknown, notes: string[] }} fields `notes` name
@@ -31,7 +31,7 @@ import { exchangesOf, shortText } from './dialogs.js'
 
 const SUGGESTIONS_MAX = 3
 
-/** The part that both brokers have. */
+/** The fields that both brokers have. */
 export const SHARED = {
   rules: { replyTo: shortText, correlationId: shortText },
 
@@ -83,19 +83,19 @@ const NAMES = ['reply_to', 'correlation_id']
 const typeOf = (scene, exchange) => scene.exchanges.find(({ name }) => name === exchange)?.type ?? 'direct'
 
 /**
- * Keys that have a route. A pattern gives one only if no word has to be made up for it.
+ * Suggests routing keys that have a route. A topic pattern with `*` gives none, as a word would have to be made up.
  * @param {Scene} scene
  * @param {string} exchange
  */
 function keysOf(scene, exchange) {
   const type = typeOf(scene, exchange)
   if (type === 'fanout' || type === 'headers') return []
-  const filled = (/** @type {string} */ key) => {
+  const keyMatching = (/** @type {string} */ key) => {
     const words = key.split('.').filter((word) => word !== '#')
     return type !== 'topic' ? key : words.includes('*') ? '' : words.join('.')
   }
   const keys = exchange
-    ? scene.bindings.flatMap(({ source, routing_key: key }) => (source === exchange ? filled(key) : []))
+    ? scene.bindings.flatMap(({ source, routing_key: key }) => (source === exchange ? keyMatching(key) : []))
     : scene.queues.flatMap(({ name, exclusive }) => (exclusive || /\.(retry|dlq)$/.test(name) ? [] : name))
   return [...new Set(keys)].filter(Boolean).slice(0, SUGGESTIONS_MAX)
 }
@@ -105,7 +105,7 @@ function keysOf(scene, exchange) {
  * @param {Scene} scene
  * @param {Scene['queues'][number]} queue
  */
-const isDelay = ({ queues, bindings }, { name, arguments: given }) =>
+const isRetryQueue = ({ queues, bindings }, { name, arguments: given }) =>
   'x-message-ttl' in given &&
   queues.some(({ dead_letter_exchange: exchange, dead_letter_routing_key: key }) =>
     exchange === ''
@@ -119,8 +119,8 @@ const isDelay = ({ queues, bindings }, { name, arguments: given }) =>
  */
 function firstExchange(scene) {
   const sources = new Set(scene.bindings.map(({ source }) => source))
-  // In a retry loop, the queue in which messages wait sends them back to the exchange where they begin.
-  for (const queue of scene.queues) if (!isDelay(scene, queue)) sources.delete(queue.dead_letter_exchange ?? '')
+  // A retry queue dead-letters back to the exchange where messages begin, so that exchange stays a candidate.
+  for (const queue of scene.queues) if (!isRetryQueue(scene, queue)) sources.delete(queue.dead_letter_exchange ?? '')
   const names = exchangesOf(scene)
   return (
     names.find((name) => sources.has(name)) ??
@@ -173,6 +173,7 @@ export const AMQP_FIELDS = {
     const hasExchanges = scene.bindings.length > 0 || names.some((name) => !name.startsWith('amq.'))
     const isKeyUsed = type !== 'fanout' && type !== 'headers'
     const isKeyShown = isKeyUsed && (hasExchanges || queues.length > 1)
+
     const options = [...names, ''].map((value) => ({ value, label: exchangeName(value) }))
     const exchange = field(form, 'exchange', { label: t('queues.exchange'), type: 'select', options })
     const key = field(form, 'key', { label: t('queues.routingKey'), mono: true })

@@ -1,4 +1,4 @@
-// Sends what the user has typed in Play. The field is free again at once, so that several messages may wait together.
+// Sends what the user has typed in Play. The field is cleared at once, so several messages may be under way.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
@@ -43,12 +43,13 @@ export class Outbox {
     this.error = () => (isFull ? t('queues.tooMany', { count: UNSENT_MAX }) : '')
     stage.requestUpdate()
     if (isFull) return
+
     field.value = ''
     const waiting = new Waiting(stage)
     this.#waits.add(waiting)
     app.store.pause(false)
     try {
-      const message = this.#traced(messageOf(typed))
+      const message = this.#withTraceparent(messageOf(typed))
       await waiting.run(() =>
         sender.send(message, {
           connected: () => stage.ready(),
@@ -56,7 +57,7 @@ export class Outbox {
         }),
       )
       markDone('send')
-      this.#count(message)
+      this.#addToBalance(message)
     } catch (error) {
       const wasDown = !server.isUp
       this.error = () => (wasDown && server.isUp ? '' : `${t('play.notSent')} ${explain(error)}`)
@@ -74,7 +75,7 @@ export class Outbox {
   }
 
   /** @param {import('../../queues/types.js').Message} message */
-  #count(message) {
+  #addToBalance(message) {
     const { traceparent } = 'to' in message ? message.properties : message.headers
     if (typeof traceparent !== 'string') return
     const services = queueServices(this.#stage.broker, this.#stage.vhost)
@@ -83,7 +84,7 @@ export class Outbox {
   }
 
   /** @param {import('../../queues/types.js').Message} message */
-  #traced(message) {
+  #withTraceparent(message) {
     if (!needsTrace(queueServices(this.#stage.broker, this.#stage.vhost).list())) return message
     const traceparent = newTraceparent()
     return 'to' in message

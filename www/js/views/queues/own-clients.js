@@ -1,5 +1,5 @@
-// Puts the page's own clients into the picture. Their messages are those that they have really received, so the
-// server's view of them counts only if they run in another tab.
+// Puts the page's own clients into the picture. Their cards show the messages that they have really received. The
+// server's view of them is used only if they run in another tab.
 import { t } from '../../i18n/index.js'
 import { ownerOf } from '../../queues/client.js'
 import { clientName } from '../../queues/jms/clients.js'
@@ -21,13 +21,13 @@ const HELD_SHOWN = 8
 const DONE_SHOWN = 4
 
 /**
- * Stands for a temporary queue that is not there.
+ * The placeholder name of a consumer's temporary queue while that queue does not exist.
  * @param {string} consumer
  */
-const placeOf = (consumer) => `temporary://${consumer}`
+const placeholderOf = (consumer) => `temporary://${consumer}`
 
 /**
- * The name of the own consumer whose temporary queue this is, or was.
+ * The name of the page's consumer whose temporary queue this is, or was.
  * @param {Scene} scene
  * @param {string} queue
  */
@@ -37,7 +37,8 @@ export function temporaryOwner({ queues, consumers }, queue) {
 }
 
 /**
- * One that is wanted waits for its connection, and nobody has killed one that has not run since the page was loaded.
+ * The state to draw. A crashed instance is drawn as stopped if it is only waiting for its connection, or if it has not
+ * run since the page was loaded, so that nobody has killed it.
  * @param {Consumer} instance
  */
 const stateOf = ({ state, status, isWanted }) =>
@@ -47,11 +48,11 @@ const stateOf = ({ state, status, isWanted }) =>
  * @param {string} name
  * @param {import('../../queues/types.js').Subscription} setup
  * @param {Scene} scene
- * @param {Drawn | undefined} known
+ * @param {Drawn | undefined} reported
  */
-function queueOf(name, setup, scene, known) {
-  if (known) return known.queue
-  if ('queue' in setup) return setup.queue ?? placeOf(name)
+function queueOf(name, setup, scene, reported) {
+  if (reported) return reported.queue
+  if ('queue' in setup) return setup.queue ?? placeholderOf(name)
   if (setup.from.kind === 'queue') return setup.from.name
   return scene.queues.find((queue) => readsDestination(setup, queue))?.name ?? `subscription://${name}`
 }
@@ -60,11 +61,11 @@ function queueOf(name, setup, scene, known) {
  * @param {Consumer} consumer
  * @param {number} at its subscription
  * @param {Scene} scene
- * @param {Drawn | undefined} known the server's view
+ * @param {Drawn | undefined} reported the server's view
  * @param {boolean} isElsewhere
  * @returns {Drawn}
  */
-function drawnOf(consumer, at, scene, known, isElsewhere) {
+function drawnOf(consumer, at, scene, reported, isElsewhere) {
   const { service, name: label, subscriptions } = consumer
   const setup = subscriptions[at]
   const tag = consumer.tags[at] ?? ''
@@ -77,12 +78,12 @@ function drawnOf(consumer, at, scene, known, isElsewhere) {
   const noAck = setup.ack === 'auto'
   const drawn = {
     ...{ id, isFurther: at > 0, tag, connection: -1, active: true, prefetch: setup.prefetch, unacked: 0, messages: [] },
-    ...known,
-    ...{ label, no_ack: noAck, replies: service.options.reply !== null, queue: queueOf(label, setup, scene, known) },
+    ...reported,
+    ...{ label, no_ack: noAck, replies: service.options.reply !== null, queue: queueOf(label, setup, scene, reported) },
     outputs: service.outputs.map(({ name, routingKey = '' }) => name || routingKey),
     ...('from' in setup && (setup.from.kind === 'queue' ? { selector: setup.selector } : { topic: setup.from.name })),
   }
-  if (isElsewhere) return { ...drawn, isElsewhere, state: known ? 'running' : state }
+  if (isElsewhere) return { ...drawn, isElsewhere, state: reported ? 'running' : state }
   return {
     ...drawn,
     ...{ state, log, done, messages: held.slice(0, HELD_SHOWN), unacked: noAck ? 0 : held.length },
@@ -94,22 +95,22 @@ function drawnOf(consumer, at, scene, known, isElsewhere) {
 /**
  * The consumer of a producer's replies.
  * @param {Sender} sender
- * @param {Drawn} known
+ * @param {Drawn} reported
  * @returns {Drawn}
  */
-const callerOf = ({ name, log }, known) => ({
-  ...known,
+const callerOf = ({ name, log }, reported) => ({
+  ...reported,
   ...{ label: name || t('build.caller'), isCaller: true, log, messages: [], done: log.slice(-DONE_SHOWN).reverse() },
 })
 
 /**
- * An empty place for a temporary queue, with the bindings that it will have again.
+ * Adds a placeholder for a consumer's temporary queue, with the bindings that the queue will have again.
  * @param {Scene} scene
  * @param {Consumer} consumer
  * @returns {Scene}
  */
-function withPlace(scene, { name: owner, subscriptions }) {
-  const name = placeOf(owner)
+function withPlaceholder(scene, { name: owner, subscriptions }) {
+  const name = placeholderOf(owner)
   const bindings = subscriptions
     .flatMap((one) => ('bindings' in one ? one.bindings : []))
     .map(({ exchange, key, arguments: given }) => ({
@@ -131,40 +132,44 @@ function withPlace(scene, { name: owner, subscriptions }) {
  */
 export function withOwnConsumers(scene, clients, vhost) {
   const { isElsewhere } = clients
-  const theirs = server.isUp ? scene.consumers : []
-  const own = clients.consumers(vhost)
+  const serverConsumers = server.isUp ? scene.consumers : []
+  const pageConsumers = clients.consumers(vhost)
+
   /**
    * @param {Sender | Consumer} client
    * @param {string} tag
    * @param {number} at among its consumers, if it runs elsewhere
    */
-  const knownOf = (client, tag, at) =>
+  const reportedOf = (client, tag, at) =>
     isElsewhere && 'isWanted' in client
-      ? theirs.filter((one) => ownerOf(one.tag)?.name === client.name && client.isWanted).sort((a, b) => a.id - b.id)[
-          at
-        ]
-      : theirs.find((one) => one.tag === tag && client.state === 'running')
+      ? serverConsumers
+          .filter((one) => ownerOf(one.tag)?.name === client.name && client.isWanted)
+          .sort((a, b) => a.id - b.id)[at]
+      : serverConsumers.find((one) => one.tag === tag && client.state === 'running')
   const callers = [clients.sender(vhost), ...clients.producers(vhost)].flatMap((sender) => {
-    const known = knownOf(sender, sender.tag, 0)
-    return known ? callerOf(sender, known) : []
+    const reported = reportedOf(sender, sender.tag, 0)
+    return reported ? callerOf(sender, reported) : []
   })
-  // The scene may be older than a kill, or than a change of the tab that runs them.
-  const isOwn = (/** @type {Drawn} */ { tag }) => {
+
+  // Recognize the page's consumers by their tags, as the scene may be older than a kill or a move to another tab.
+  const isOfPage = (/** @type {Drawn} */ { tag }) => {
     const owner = ownerOf(tag)
     return owner && (owner.isOfThisTab || (clients.isShared && owner.name !== ''))
   }
   const consumers = [
-    ...own.flatMap((one) =>
-      one.subscriptions.map((_, at) => drawnOf(one, at, scene, knownOf(one, one.tags[at], at), isElsewhere)),
+    ...pageConsumers.flatMap((one) =>
+      one.subscriptions.map((_, at) => drawnOf(one, at, scene, reportedOf(one, one.tags[at], at), isElsewhere)),
     ),
     ...callers,
-    ...theirs.filter((one) => !isOwn(one)),
+    ...serverConsumers.filter((one) => !isOfPage(one)),
   ]
-  const read = new Set(consumers.map(({ queue }) => queue))
-  const wasOwn = new Set(scene.consumers.filter(isOwn).map(({ queue }) => queue))
+
+  const consumedQueues = new Set(consumers.map(({ queue }) => queue))
+  const pageQueues = new Set(scene.consumers.filter(isOfPage).map(({ queue }) => queue))
   const hasEnded = (/** @type {Scene['queues'][number]} */ { name, exclusive, subscription }) =>
-    !read.has(name) && (subscription?.name === null || (exclusive && wasOwn.has(name)))
+    !consumedQueues.has(name) && (subscription?.name === null || (exclusive && pageQueues.has(name)))
   const ended = new Set(scene.queues.filter(hasEnded).map(({ name }) => name))
+
   /** @type {Scene} */
   const drawn = {
     ...scene,
@@ -181,7 +186,7 @@ export function withOwnConsumers(scene, clients, vhost) {
   }
   return scene.jms
     ? withEndedSubscriptions(drawn)
-    : own.filter(({ name }) => read.has(placeOf(name))).reduce(withPlace, drawn)
+    : pageConsumers.filter(({ name }) => consumedQueues.has(placeholderOf(name))).reduce(withPlaceholder, drawn)
 }
 
 /**
@@ -196,16 +201,16 @@ export function ownProducers(scene, clients, vhost, fields) {
   return clients.producers(vhost).map((instance) => {
     const { name, service, connection, serial, sent, unconfirmed, calls } = instance
     const state = instance.isFinished ? 'finished' : stateOf(instance)
-    const isIts = (/** @type {string | null} */ label) =>
+    const isItsConnection = (/** @type {string | null} */ label) =>
       isElsewhere ? label?.replace(/-\w+\.\d+$/, '') === name : connection && label === connection.label
-    const known =
-      server.isUp && state !== 'crashed' ? scene.connections.findLast(({ label }) => isIts(label)) : undefined
+    const reported =
+      server.isUp && state !== 'crashed' ? scene.connections.findLast(({ label }) => isItsConnection(label)) : undefined
     const answered = calls.flatMap(({ sent: { text, reply } }) => (reply ? { ...reply, request: text } : []))
     return {
-      ...{ connection: known?.id ?? -1 - serial, label: name, everyMs: 1000 / service.rate },
+      ...{ connection: reported?.id ?? -1 - serial, label: name, everyMs: 1000 / service.rate },
       ...fields.targetOf(messageTo(clients.broker, service, service.outputs[0], { key: null, value: null })),
       ...(isElsewhere
-        ? { state: known ? 'running' : state }
+        ? { state: reported ? 'running' : state }
         : { state, sent, unconfirmed, replies: answered.slice(-DONE_SHOWN).reverse() }),
     }
   })

@@ -31,7 +31,7 @@ const loadScene = (vhost) => getScene(path`tabmq/scene/${vhost}?messages=8`)
 
 /** The view Play for RabbitMQ. */
 export class QueuePlay extends Stage {
-  /** '' until the first answer has told which ones exist. */
+  /** The shown virtual host. It is '' until the server has said which ones exist. */
   vhost = ''
 
   constructor() {
@@ -51,14 +51,14 @@ export class QueuePlay extends Stage {
   connectedCallback() {
     super.connectedCallback()
     const forms = formsOf('rabbitmq')
-    this.own(dropped.onChange(() => this.#import()))
-    this.own(forms.onChange(() => this.poll.value && this.#show(forms.vhost)))
-    this.#import()
+    this.own(dropped.onChange(() => this.#importDefinitions()))
+    this.own(forms.onChange(() => this.poll.value && this.#showVhost(forms.vhost)))
+    this.#importDefinitions()
   }
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
-    if (changed.has('param') && this.param && this.param !== this.vhost) this.#show(this.param)
+    if (changed.has('param') && this.param && this.param !== this.vhost) this.#showVhost(this.param)
     super.willUpdate(changed)
   }
 
@@ -84,7 +84,7 @@ export class QueuePlay extends Stage {
 
   /** @param {{ vhost?: string, hint: () => string }} preset */
   showPreset(preset) {
-    if (preset.vhost) this.#show(preset.vhost)
+    if (preset.vhost) this.#showVhost(preset.vhost)
     super.showPreset(preset)
   }
 
@@ -104,10 +104,10 @@ export class QueuePlay extends Stage {
     const vhosts = this.poll.value?.vhosts ?? []
     const add = async () => {
       const name = await addVhost(vhosts)
-      if (name) this.#show(name)
+      if (name) this.#showVhost(name)
     }
-    const remove = async () => (await removeVhost(vhost)) && this.#show('')
-    const chosen = (/** @type {Entered} */ { target }) => {
+    const remove = async () => (await removeVhost(vhost)) && this.#showVhost('')
+    const onFileChosen = (/** @type {Entered} */ { target }) => {
       const [file] = target.files ?? []
       // Without this, the same file could not be chosen again.
       target.value = ''
@@ -117,7 +117,7 @@ export class QueuePlay extends Stage {
     return html`<div class="queue-vhost">
       <label
         ><span>${t('queues.vhost')}</span>
-        <select name="vhost" @change=${(/** @type {Entered} */ { target }) => this.#show(target.value)}>
+        <select name="vhost" @change=${(/** @type {Entered} */ { target }) => this.#showVhost(target.value)}>
           ${vhosts.map((name) => html`<option value=${name} .selected=${live(name === vhost)}>${visible(name)}</option>`)}
         </select></label
       >
@@ -126,7 +126,7 @@ export class QueuePlay extends Stage {
         ['definitions', `${t('queues.file.open')}…`, chooseFile],
         vhost !== '/' && ['delete', t('build.deleteVhost'), remove],
       ])}
-      <input type="file" hidden name="definitions" accept=".json" @change=${chosen} />
+      <input type="file" hidden name="definitions" accept=".json" @change=${onFileChosen} />
     </div>`
   }
 
@@ -144,7 +144,7 @@ export class QueuePlay extends Stage {
   }
 
   /** @param {string} vhost '' lets `fetch` choose */
-  #show(vhost) {
+  #showVhost(vhost) {
     this.vhost = vhost
     this.param = vhost
     this.selection = null
@@ -159,7 +159,7 @@ export class QueuePlay extends Stage {
   }
 
   /**
-   * The one that was shown last, or else the first with a queue.
+   * Chooses the virtual host that was shown last, or else the first one with a queue.
    * @param {string[]} vhosts
    */
   async #chooseVhost(vhosts) {
@@ -167,28 +167,29 @@ export class QueuePlay extends Stage {
     if (vhosts.includes(saved)) return saved
     /** @type {{ vhost: string }[]} */
     const queues = await server.api('GET', 'queues')
-    const hasOwn = vhosts.includes('/') && withoutOtherBrokers(await loadScene('/'), '/').queues.length > 0
-    return hasOwn ? '/' : (queues.find(({ vhost }) => vhost !== '/')?.vhost ?? vhosts[0] ?? '/')
+    const defaultHasQueues = vhosts.includes('/') && withoutOtherBrokers(await loadScene('/'), '/').queues.length > 0
+    return defaultHasQueues ? '/' : (queues.find(({ vhost }) => vhost !== '/')?.vhost ?? vhosts[0] ?? '/')
   }
 
   async fetch() {
-    const asked = this.vhost
+    const requested = this.vhost
     const vhosts = /** @type {{ name: string }[]} */ (await server.api('GET', 'vhosts')).map(({ name }) => name)
-    if (!vhosts.includes(asked)) {
+    if (!vhosts.includes(requested)) {
       const chosen = await this.#chooseVhost(vhosts)
-      if (this.vhost === asked) {
+      if (this.vhost === requested) {
         this.vhost = chosen
-        if (asked) this.sentence.begin(() => t('queues.say.missing', { missing: asked }))
+        if (requested) this.sentence.begin(() => t('queues.say.missing', { missing: requested }))
       }
     }
+
     const { vhost } = this
     const all = await loadScene(vhost)
     const scene = withoutOtherBrokers(all, vhost)
-    if (vhost === this.vhost && asked === vhost) formsOf('rabbitmq').show(vhost)
+    if (vhost === this.vhost && requested === vhost) formsOf('rabbitmq').show(vhost)
     return { vhost, vhosts, scene }
   }
 
-  async #import() {
+  async #importDefinitions() {
     const { file } = dropped
     if (!file) return
     const { name, definitions, vhost } = file
@@ -197,7 +198,7 @@ export class QueuePlay extends Stage {
       const answer = /** @type {{ ignored?: string[] } | null} */ (
         await during(t('queues.file.opening', { name }), send)
       )
-      this.#show(vhost)
+      this.#showVhost(vhost)
       const queues = definitions.queues.length
       const exchanges = definitions.exchanges.length
       this.sentence.begin(() => t('queues.say.imported', { name, queues, exchanges }))

@@ -54,8 +54,8 @@ class Queues extends Inspector {
   async loadDetails(address, { vhost, name, type, message_stats: stats }) {
     const rates = this.#rates.take(address, Object.fromEntries(TOTALS.map((total) => [total, stats[total]])))
     /** @type {Promise<import('./inspector.js').Binding[]>} */
-    const asked = server.api('GET', `${address}/bindings`)
-    const [bindings, ids] = await Promise.all([asked, type === 'stream' ? null : idsOf(vhost, name)])
+    const loadingBindings = server.api('GET', `${address}/bindings`)
+    const [bindings, ids] = await Promise.all([loadingBindings, type === 'stream' ? null : idsOf(vhost, name)])
     const first = ids ? await firstOf(vhost, name, ids) : []
     return { bindings, ids, rates, hasDeadLetters: first.some(failedIn) }
   }
@@ -139,7 +139,7 @@ const CHECKED_MAX = 1000
 /** @param {Queue} queue */
 const retry = ({ vhost, name }) =>
   attempt(t('queues.retry'), async () => {
-    // Those of an earlier release are the oldest.
+    // Check only the oldest messages, because those from an earlier release would be among them.
     const oldest = await firstOf(vhost, name, await idsOf(vhost, name), CHECKED_MAX)
     if (oldest.some(wouldStrand)) throw new Error(t('queues.wouldStrand'))
     /** @type {{ retried: number, left: number }} */

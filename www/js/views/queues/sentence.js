@@ -29,9 +29,9 @@ await addTexts('queues-sentences')
 
 const TEXT_MAX = 40
 const NAMES_MAX = 3
-/** A name of up to so many characters stays on one line. */
+/** A name of up to this many characters stays on one line. */
 const UNBROKEN_MAX = 20
-/** The most messages that are remembered until their route is heard. */
+/** The most sent messages that are remembered while their `routed` event is outstanding. */
 const UNROUTED_MAX = 50
 
 /**
@@ -61,10 +61,10 @@ export class Sentence {
    * The user's last message, while that is the subject.
    * @type {{ sent: Sent, routed?: RoutedEvent } | null}
    */
-  #own = null
+  #lastSent = null
 
   /**
-   * The user's messages whose routes are not heard yet, the oldest first.
+   * The user's messages whose `routed` event has not arrived yet, the oldest first.
    * @type {Sent[]}
    */
   #unrouted = []
@@ -79,7 +79,7 @@ export class Sentence {
   #origin = null
 
   #whyUnroutable = ''
-  /** Differs after each step of the followed message. */
+  /** A counter that grows with each new subject and each event of the followed message. */
   version = 0
 
   /** @param {Stage} stage */
@@ -103,12 +103,12 @@ export class Sentence {
   }
 
   /**
-   * Says something that follows no message.
+   * Sets a subject that is not about a message, and stops following the last one.
    * @param {(() => unknown) | null} text
    */
   begin(text) {
     this.#subject = text && (() => [text()])
-    this.#own = this.#followed = this.#origin = null
+    this.#lastSent = this.#followed = this.#origin = null
     this.#whyUnroutable = ''
     this.version++
   }
@@ -119,9 +119,9 @@ export class Sentence {
    */
   sent(sent) {
     this.begin(null)
-    const own = (this.#own = { sent })
+    const lastSent = (this.#lastSent = { sent })
     this.#unrouted = [...this.#unrouted, sent].slice(-UNROUTED_MAX)
-    this.#subject = () => this.#ofSent(own)
+    this.#subject = () => this.#describeSent(lastSent)
   }
 
   /**
@@ -138,6 +138,7 @@ export class Sentence {
     const queue = this.scene.queues.find(({ name }) => name === consumer.queue)
     const params = { name: this.named(consumer.label), queue: this.queueName(consumer.queue) }
     const text = () => ({ ...params, text: quoted(message?.text ?? '') })
+
     this.#subject = () => {
       if (action === 'start') return [this.ofStart(this.scene.consumers.find(({ label }) => label === consumer.label))]
       if (action === 'kill') return this.ofKill(consumer, queue, message && text())
@@ -151,24 +152,24 @@ export class Sentence {
 
   /**
    * Call it just before consumers are stopped.
-   * @param {string[]} asked
+   * @param {string[]} consumerNames
    */
-  stopped(asked) {
+  stopped(consumerNames) {
     this.begin(null)
     this.#subject = () => {
-      // One may have been started again in another view.
-      const names = asked.filter((name) => this.stage.clients.find(this.stage.vhost, name)?.isWanted === false)
+      // A consumer may have been started again in another view.
+      const names = consumerNames.filter((name) => this.stage.clients.find(this.stage.vhost, name)?.isWanted === false)
       if (!names.length) return []
 
       const { consumers, queues } = this.scene
       const stopped = consumers.filter(({ label = '' }) => names.includes(label))
-      const params = { names: this.#listed(names, (name) => this.named(name)), count: names.length }
+      const params = { names: this.#formatList(names, (name) => this.named(name)), count: names.length }
       if (stopped.some(({ state }) => state !== 'stopped')) return [rich('queues.say.stopping', params)]
 
       // A temporary queue or subscription ends with its consumer, and keeps nothing.
-      const keeps = (/** @type {Scene['queues'][0]} */ { name, hasEnded }) =>
+      const isLeftUnread = (/** @type {Scene['queues'][0]} */ { name, hasEnded }) =>
         !hasEnded && stopped.some(({ queue }) => queue === name) && !this.readersOf(name).length
-      const unread = queues.filter(keeps).map(({ name }) => name)
+      const unread = queues.filter(isLeftUnread).map(({ name }) => name)
       return [rich('queues.say.stopped', params), unread.length && rich('queues.say.nowWait', this.names(unread))]
     }
   }
@@ -184,7 +185,7 @@ export class Sentence {
       if (readers.length < 2) return []
 
       const labels = readers.map(({ label = '' }) => label)
-      const names = this.#listed(labels, (name) => this.named(name))
+      const names = this.#formatList(labels, (name) => this.named(name))
       return [rich('queues.say.sharing', { names, queue: this.queueName(queue) })]
     }
   }
@@ -194,10 +195,10 @@ export class Sentence {
    * @param {Scene} scene the server's first answer
    */
   reloaded(scene) {
-    const lasting = scene.queues.filter(({ type }) => type !== 'stream')
-    if (!lasting.length) return
+    const nonStreams = scene.queues.filter(({ type }) => type !== 'stream')
+    if (!nonStreams.length) return
 
-    const filled = lasting.filter(({ ready, unacked }) => ready + unacked > 0)
+    const filled = nonStreams.filter(({ ready, unacked }) => ready + unacked > 0)
     const names = filled.map(({ name }) => name)
     const count = filled.reduce((sum, { ready, unacked }) => sum + ready + unacked, 0)
     this.begin(null)
@@ -233,15 +234,15 @@ export class Sentence {
    * @param {T[]} all
    * @param {(one: T) => unknown} nameOf
    */
-  #listed(all, nameOf) {
-    const some = all.slice(0, NAMES_MAX).map(nameOf)
-    if (all.length > NAMES_MAX) some.push(t('queues.say.more', { count: all.length - NAMES_MAX }))
-    if (lang() === 'ko') return some.flatMap((one, at) => (at ? [', ', one] : [one]))
-    const parts = new Intl.ListFormat(lang()).formatToParts(some.map((_, at) => String(at)))
-    return parts.map(({ type, value }) => (type === 'element' ? some[Number(value)] : value))
+  #formatList(all, nameOf) {
+    const shown = all.slice(0, NAMES_MAX).map(nameOf)
+    if (all.length > NAMES_MAX) shown.push(t('queues.say.more', { count: all.length - NAMES_MAX }))
+    if (lang() === 'ko') return shown.flatMap((one, at) => (at ? [', ', one] : [one]))
+    const parts = new Intl.ListFormat(lang()).formatToParts(shown.map((_, at) => String(at)))
+    return parts.map(({ type, value }) => (type === 'element' ? shown[Number(value)] : value))
   }
 
-  /** Steps may have been missed, so the last one that was heard may not hold any more. */
+  /** Forgets the followed message's steps. Events may have been missed, so the last known step may be out of date. */
   forgetEffect() {
     this.#followed?.forgetSteps()
     this.#unrouted = this.#unrouted.filter(({ state }) => state === 'unconfirmed')
@@ -265,14 +266,14 @@ export class Sentence {
     } else if (event.cause === null && event.connection === producer) {
       const at = this.#unrouted.findIndex(({ text }) => isBeginningOf(event.text, text))
       const [sent] = this.#unrouted.splice(0, at + 1).slice(-1)
-      if (!sent || sent !== this.#own?.sent) return
-      this.#own.routed = event
+      if (!sent || sent !== this.#lastSent?.sent) return
+      this.#lastSent.routed = event
       this.#followed = new Followed(event.message, event.queues)
     } else return
     this.version++
   }
 
-  /** Null if nothing has happened. */
+  /** The sentence's parts, or null if there is nothing to say. */
   view() {
     const { state, reason } = server
     this.scene = this.stage.drawn
@@ -282,17 +283,18 @@ export class Sentence {
     return parts.length ? parts.flatMap((part) => (part ? [part, ' '] : [])) : null
   }
 
-  /** @param {{ sent: Sent, routed?: RoutedEvent }} own */
-  #ofSent({ sent, routed }) {
+  /** @param {{ sent: Sent, routed?: RoutedEvent }} lastSent */
+  #describeSent({ sent, routed }) {
     const { state, reply } = sent
     const text = quoted(sent.text)
-    const isOpen = state === 'unconfirmed'
-    const notStored = isOpen && !canStore() && !queueServerStatus.lacksBrokers && t('queues.say.unconfirmed')
+    const isUnconfirmed = state === 'unconfirmed'
+    const notStored = isUnconfirmed && !canStore() && !queueServerStatus.lacksBrokers && t('queues.say.unconfirmed')
     if (state === 'failed') return [rich('queues.say.failed', { text }), ...this.effects(false, true)]
     if (state === 'refused') return [rich('queues.say.refused', { text }), ...this.effects()]
-    if (!routed) return [rich(isOpen ? 'queues.say.sending' : 'queues.say.confirmed', { text }), notStored]
+    if (!routed) return [rich(isUnconfirmed ? 'queues.say.sending' : 'queues.say.confirmed', { text }), notStored]
+
     const route = this.ofRoute(routed, text)
-    const effects = this.effects(false, isOpen)
+    const effects = this.effects(false, isUnconfirmed)
     if (reply) {
       const [, { name = '' } = {}] = [...(this.#followed?.deliveries ?? [])].find(([one]) => one.reply) ?? []
       return [
@@ -300,6 +302,7 @@ export class Sentence {
         rich(name ? 'queues.say.replied' : 'queues.say.reply', { name: this.named(name), reply: quoted(reply.text) }),
       ]
     }
+
     const awaits = sent.awaitsReply && routed.queues.length > 0 && t('queues.say.awaitsReply')
     return [route, ...effects, notStored || awaits]
   }
@@ -311,10 +314,11 @@ export class Sentence {
    */
   ofRoute({ routingKey: key, exchanges: [exchange = ''], queues }, text) {
     const params = { text, key: clipped(key, TEXT_MAX), exchange: this.named(exchange), ...this.names(queues) }
-    // “hello” may well go to a queue of that name.
+    // Say “the queue hello”, because a message “hello” may well go to a queue of the same name.
     if (queues.length === 1 && queueLabel(this.scene, queues[0]) === queues[0])
       params.queues = rich('queues.say.theQueue', { name: params.queues })
     if (queues.length) return rich(exchange ? 'queues.say.routed' : 'queues.say.routedByDefault', params)
+
     const isDelayed = this.scene.exchanges.some(({ name, type }) => name === exchange && type === 'x-delayed-message')
     // A binding that is added later must not change the reason.
     this.#whyUnroutable ||= isDelayed ? 'delayed' : whyUnroutable(this.scene, exchange)
@@ -346,7 +350,7 @@ export class Sentence {
 
   /**
    * @param {Consumer} consumer
-   * @param {Scene['queues'][0] | undefined} queue both as they were
+   * @param {Scene['queues'][0] | undefined} queue as it was before the kill, like the consumer
    * @param {Record<string, unknown> | undefined} held the names for a sentence about its oldest message
    * @returns {unknown[]}
    */
@@ -361,33 +365,34 @@ export class Sentence {
 
   /** @param {string[]} queues */
   names(queues) {
-    return { queues: this.#listed(queues, (queue) => this.queueName(queue)), count: queues.length }
+    return { queues: this.#formatList(queues, (queue) => this.queueName(queue)), count: queues.length }
   }
 
   /**
    * What has become of the followed message.
-   * @param {boolean} [isRejected] the sentence has said so
-   * @param {boolean} [isInDoubt] it may not be stored
+   * @param {boolean} [isRejected] true if the sentence has already said that it was rejected
+   * @param {boolean} [isInDoubt] true if it may not be stored, so that the sentence must not say that it waits
    */
   effects(isRejected = false, isInDoubt = false) {
-    const fates = this.#followed?.fates(this.scene) ?? []
+    const outcomes = this.#followed?.fates(this.scene) ?? []
     const { routed, death } = this.#origin ?? {}
     const isSaid = (/** @type {string | undefined} */ reason) => isRejected && reason === 'rejected'
     const died =
       death?.type === 'deadLettered' &&
       !isSaid(death.reason) &&
       rich(`queues.say.died.${death.reason}`, { queue: this.queueName(death.queue) })
-    const known = fates.filter(({ kind }) => kind !== 'waits' || !isInDoubt)
-    const said = [...groupBy(known, ({ kind, reason }) => `${kind} ${reason}`).values()].map((same) => {
-      const [{ kind, reason, queue }] = same
+
+    const certain = outcomes.filter(({ kind }) => kind !== 'waits' || !isInDoubt)
+    const descriptions = [...groupBy(certain, ({ kind, reason }) => `${kind} ${reason}`).values()].map((group) => {
+      const [{ kind, reason, queue }] = group
       if (kind === 'dropped' && isSaid(reason)) return rich('queues.say.discarded', { queue: this.queueName(queue) })
-      return fates.length > 1 || kind === 'dropped' ? this.#ofCopies(same) : this.#ofFate(same[0])
+      return outcomes.length > 1 || kind === 'dropped' ? this.#describeCopies(group) : this.#describeOutcome(group[0])
     })
-    return [died, routed && this.ofSuccessor(routed, Boolean(death)), ...said]
+    return [died, routed && this.ofSuccessor(routed, Boolean(death)), ...descriptions]
   }
 
-  /** @param {QueueOutcome} fate the only one */
-  #ofFate({ kind, queue, name, isAgain, isDeleted }) {
+  /** @param {QueueOutcome} outcome that of a message with only one copy */
+  #describeOutcome({ kind, queue, name, isAgain, isDeleted }) {
     if (kind === 'waits') return this.whyItWaits(queue, Number(this.#followed?.id))
     const params = { name: this.named(name), queue: this.queueName(queue) }
     const isGone = isDeleted && canStore()
@@ -401,14 +406,14 @@ export class Sentence {
     return [rich('queues.say.acked', params), rest && ' ', rest]
   }
 
-  /** @param {QueueOutcome[]} same of one kind */
-  #ofCopies(same) {
-    const [{ kind, reason }] = same
-    const queues = this.names(same.map(({ queue }) => queue))
+  /** @param {QueueOutcome[]} outcomes of one kind */
+  #describeCopies(outcomes) {
+    const [{ kind, reason }] = outcomes
+    const queues = this.names(outcomes.map(({ queue }) => queue))
     if (kind === 'dropped') return rich(`queues.say.dropped.${reason}`, queues)
-    if (kind === 'waits') return this.whereItWaits(same.map(({ queue }) => queue))
+    if (kind === 'waits') return this.whereItWaits(outcomes.map(({ queue }) => queue))
     if (kind === 'pending') return rich('queues.say.pendingIn', queues)
-    const params = { name: this.#listed(same, ({ name }) => this.named(name)) }
+    const params = { name: this.#formatList(outcomes, ({ name }) => this.named(name)) }
     return rich(
       kind === 'sent' ? 'queues.say.sentTo' : kind === 'acked' ? 'queues.say.acked' : 'queues.say.received',
       params,
@@ -436,18 +441,20 @@ export class Sentence {
     const queue = this.queueName(name)
     const { type, limits } = this.scene.queues.find((one) => one.name === name) ?? {}
     if (type === 'stream') return rich('queues.say.inStream', { queue })
+
     const readers = this.readersOf(name)
     if (!readers.length) return rich('queues.say.noConsumer', { queue })
     const active = readers.filter((one) => one.active)
     if (!active.length || !active.every(isFull)) return rich('queues.say.waitsIn', { queues: queue })
-    const names = this.#listed(active, (one) => this.named(consumerName(this.scene, one)))
+
+    const names = this.#formatList(active, (one) => this.named(consumerName(this.scene, one)))
     const isSingle = limits?.single_active_consumer && active.length < readers.length
     return rich(isSingle ? 'queues.say.singleActive' : 'queues.say.full', { name: names, count: active.length })
   }
 }
 
 /**
- * The trace has only the first 64 bytes of a body.
+ * True if the traced body is this text or its beginning. The trace has only the first 64 bytes of a body.
  * @param {string} traced
  * @param {string} text
  */

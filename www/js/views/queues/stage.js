@@ -1,4 +1,5 @@
-// What Play is for any client of queues: the picture with its selection, the server's trace, and the sentence below.
+// What the Play views of RabbitMQ and ActiveMQ share: the picture with its selection, the subscription to the server's
+// trace, and the sentence below the picture.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { addTexts, t } from '../../i18n/index.js'
@@ -43,7 +44,7 @@ await addTexts('queues-sentences')
 
 /** The most producers of other programs that are drawn. */
 const OTHERS_MAX = 3
-/** Among so many queues, the one that the map has opened needs no filter. */
+/** With more queues than this, the picture is filtered to the one that was opened from the map. */
 const UNFILTERED_MAX = 6
 /** Below this width, in px, the form and the consumers' buttons need the picture to be one column. */
 const NARROW_PX = 940
@@ -60,7 +61,7 @@ export class Stage extends View {
   poll = new Poll(
     this,
     () => this.load(),
-    () => this.#readKept(),
+    () => this.#readRestoredScene(),
   )
 
   /**
@@ -70,10 +71,10 @@ export class Stage extends View {
   producer
 
   /**
-   * The connections of other programs that have published, the latest last.
+   * The ids of the connections that have published, the latest last. The page's own are filtered out when drawing.
    * @type {Set<number>}
    */
-  #others = new Set()
+  #publishers = new Set()
 
   /** @type {(() => void) | null} */
   #endTrace = null
@@ -84,17 +85,17 @@ export class Stage extends View {
    * The connection of which `producer` is the id.
    * @type {unknown}
    */
-  #identified
+  #producerConnection
 
   #frame = 0
-  #isAsking = false
-  /** The queue or exchange that the map has opened, until the picture is there. */
-  #sought = ''
+  #isLoadingForDialog = false
+  /** The queue or exchange that was opened from the map. It is cleared once the picture exists to show it. */
+  #nameToShow = ''
   /** True if this is the first view of queues since the page was loaded, so that no client has run yet. */
-  #isFirst = !server.queues
+  #isFirstView = !server.queues
   /** @type {Promise<Scene | null> | undefined} */
-  #kept
-  /** The sentence's version while it is a preset's, which says what to try by itself. */
+  #restoredScene
+  /** The sentence's version while it shows a preset's hint, during which the tour suggests no next step. */
   #presetVersion = -1
 
   /**
@@ -134,7 +135,7 @@ export class Stage extends View {
   }
 
   /**
-   * @abstract What dragging from one card to another does; null if nothing.
+   * @abstract What dragging from one card to another does, or null if it does nothing.
    * @param {import('./drag.js').End} _from
    * @param {import('./drag.js').End} _to
    * @returns {import('./drag.js').Drop | null}
@@ -162,28 +163,29 @@ export class Stage extends View {
     const { vhost } = this
     const loaded = await this.fetch()
     if (vhost !== this.vhost) return loaded
+
     const label = this.sender.connection?.label
-    const own = loaded.scene.connections.findLast((one) => one.label === label)
-    // An answer may be older than the connection.
-    if (own || !label) this.producer = own?.id
+    const senderConnection = loaded.scene.connections.findLast((one) => one.label === label)
+    // The scene may be older than the sender's connection. If it lacks that connection, keep the known id.
+    if (senderConnection || !label) this.producer = senderConnection?.id
     return loaded
   }
 
   /** What the server has read from the disk, before a client takes or adds a message. Null unless this is a reload. */
-  #readKept() {
+  #readRestoredScene() {
     const read = async () => {
-      if (!this.#isFirst || !restartsFromDisk() || this.clients.isNew) return null
+      if (!this.#isFirstView || !restartsFromDisk() || this.clients.isNew) return null
       if (isDone('send')) markDone('reload')
       return (await this.fetch()).scene
     }
-    return (this.#kept ??= read().catch(() => null))
+    return (this.#restoredScene ??= read().catch(() => null))
   }
 
   async #begin() {
-    const kept = await this.#readKept()
+    const restored = await this.#readRestoredScene()
     await begin(this.broker, this.mayBuildFirstSetup)
-    // The tab that runs the clients has opened the server earlier.
-    if (kept && !this.clients.isElsewhere && this.sentence.isSilent) this.sentence.reloaded(kept)
+    // If another tab runs the clients, it opened the server earlier, so this scene is not fresh from the disk.
+    if (restored && !this.clients.isElsewhere && this.sentence.isSilent) this.sentence.reloaded(restored)
   }
 
   get clients() {
@@ -225,12 +227,12 @@ export class Stage extends View {
   connectedCallback() {
     super.connectedCallback()
     this.classList.add('queue-stage')
-    this.#sought = route().query.get('show') ?? ''
+    this.#nameToShow = route().query.get('show') ?? ''
     const stateChanged = () => {
       if (server.isUp) return
       // The next server gives the same ids to other connections.
       this.picture?.reset()
-      this.#others.clear()
+      this.#publishers.clear()
     }
     // A busy consumer changes many times in a frame.
     const clientChanged = () => {
@@ -240,27 +242,28 @@ export class Stage extends View {
         this.changed()
       })
     }
-    const trace = () => this.#trace()
+
+    const syncTracing = () => this.#syncTracing()
     this.own(server.onChange(stateChanged))
-    // The page's copy keeps a message's history when the server is killed.
+    // Watching makes the page keep a copy of the traffic, so a message's history survives when the server is killed.
     this.own(traffic.watch(() => {}))
     this.own(changes.onChange(clientChanged))
     this.own(formsOf(this.broker).onChange(() => this.composer.reset()))
-    document.addEventListener('visibilitychange', trace)
-    this.own(() => document.removeEventListener('visibilitychange', trace))
-    this.own(trace)
+    document.addEventListener('visibilitychange', syncTracing)
+    this.own(() => document.removeEventListener('visibilitychange', syncTracing))
+    this.own(syncTracing)
   }
 
   /** @param {Map<string, unknown>} _changed */
   willUpdate(_changed) {
-    this.#trace()
+    this.#syncTracing()
   }
 
   /** @param {Map<string, unknown>} changed */
   updated(changed) {
-    if (this.#sought && this.picture && (this.poll.value?.vhost ?? this.vhost) === this.vhost) {
-      if (this.scene.queues.length > UNFILTERED_MAX) this.picture.filter = this.#sought
-      this.#sought = ''
+    if (this.#nameToShow && this.picture && (this.poll.value?.vhost ?? this.vhost) === this.vhost) {
+      if (this.scene.queues.length > UNFILTERED_MAX) this.picture.filter = this.#nameToShow
+      this.#nameToShow = ''
     }
     // An iframe must not take the focus, and a touch screen's keyboard would hide the picture.
     const mayFocus = window === top && matchMedia('(pointer: fine)').matches && !changed.has('selection')
@@ -277,31 +280,38 @@ export class Stage extends View {
     const heading = html`<h1 class="hidden">${title}</h1>`
     if (!this.poll.value)
       return html`${heading}<tabmq-condition .broker=${this.broker}></tabmq-condition>${withoutValue(this.poll)}`
+
     const { drawn: scene, clients, vhost, fields, selection } = this
     const { parts, hint } = shown(scene)
     const { message } = this.composer
     const content = this.composer.view(nextAckButton(this))
-    const own = ownProducers(scene, clients, vhost, fields)
+
+    const pageProducers = ownProducers(scene, clients, vhost, fields)
     const isOther = (/** @type {number} */ id) =>
-      server.isUp && this.#others.has(id) && id !== this.producer && !own.some(({ connection }) => connection === id)
+      server.isUp &&
+      this.#publishers.has(id) &&
+      id !== this.producer &&
+      !pageProducers.some(({ connection }) => connection === id)
     const others = scene.connections.filter(
       ({ id }) => isOther(id) && !scene.consumers.some((one) => one.label && one.connection === id),
     )
     const producers = [
       { connection: this.producer ?? -1, label: '', ...(message && fields.targetOf(message)), content },
-      ...own,
+      ...pageProducers,
       ...others.slice(-OTHERS_MAX).map(({ id, name, label }) => ({ connection: id, label: label || name })),
     ]
+
     /** @type {Map<string, Selection>} */
     const cards = new Map()
     for (const { label, id, isCaller } of scene.consumers)
       if (label && !isCaller && !cards.has(label)) cards.set(label, { kind: 'consumer', id })
-    for (const { label, connection: id } of own) cards.set(label, { kind: 'producer', id })
+    for (const { label, connection: id } of pageProducers) cards.set(label, { kind: 'producer', id })
     /** @type {(picked: Selection) => Selection | undefined} */
-    const ownOf = (picked) => {
+    const asPageClient = (picked) => {
       const [name] = [...cards].find(([, card]) => JSON.stringify(card) === JSON.stringify(picked)) ?? []
       return name ? { kind: 'own', name } : undefined
     }
+
     return html`${heading}${playBar(this.broker, { vhost })}${this.#elsewhere()}
       <tabmq-queue-picture
         .decodes=${true}
@@ -311,7 +321,7 @@ export class Stage extends View {
         .producers=${producers}
         .parts=${parts}
         .selection=${selection?.kind === 'own' ? cards.get(selection.name) : selection?.kind === 'server' ? null : selection}
-        @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.pick(ownOf(detail) ?? detail)}
+        @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.pick(asPageClient(detail) ?? detail)}
       ></tabmq-queue-picture>
       <div class="play-sentence">
         <p role="status" data-sentence>${this.sentence.view() ?? hint}</p>
@@ -349,23 +359,23 @@ export class Stage extends View {
    */
   async act(run) {
     app.store.pause(false)
-    this.#trace()
+    this.#syncTracing()
     this.#closeMenu()
     await run()
     this.changed()
   }
 
   /**
-   * The scene as the server has it now, for a dialog that must offer what was added a moment ago.
+   * Calls `open` with a fresh scene from the server, for a dialog that must offer what was added a moment ago.
    * @template Result
    * @param {(scene: Scene) => Result} open
    */
   async ask(open) {
-    if (this.#isAsking) return
-    this.#isAsking = true
+    if (this.#isLoadingForDialog) return
+    this.#isLoadingForDialog = true
     const { vhost } = this
     const { scene } = await this.load().catch(() => this)
-    this.#isAsking = false
+    this.#isLoadingForDialog = false
     return vhost === this.vhost ? open(withOwnConsumers(scene, this.clients, vhost)) : undefined
   }
 
@@ -385,10 +395,10 @@ export class Stage extends View {
 
   /** Resolves when the id of the user's open connection is known, so that its message can be followed. */
   async ready() {
-    this.#trace()
+    this.#syncTracing()
     const { connection } = this.sender
-    if (connection !== this.#identified || this.producer === undefined) await this.load()
-    this.#identified = connection
+    if (connection !== this.#producerConnection || this.producer === undefined) await this.load()
+    this.#producerConnection = connection
     this.requestUpdate()
   }
 
@@ -403,31 +413,33 @@ export class Stage extends View {
     this.selection = null
   }
 
-  /** The server traces only while the picture is seen. */
-  #trace() {
+  /** Starts or ends the trace, so that the server traces only while the picture is visible and not paused. */
+  #syncTracing() {
     const { queues } = server
     if (!queues || !this.isConnected || document.hidden || app.store.paused) {
       this.#endTrace?.()
       this.#endTrace = null
     } else if (!this.#endTrace) {
       this.sentence.forgetEffect()
-      this.#endTrace = queues.on('trace', (events) => this.#heard(events))
+      this.#endTrace = queues.on('trace', (events) => this.#onTraceEvents(events))
     }
   }
 
   /** @param {TraceEvent[]} all */
-  #heard(all) {
+  #onTraceEvents(all) {
     const events = all.filter(({ vhost }) => vhost === this.vhost)
     if (!events.length) return
+
     const { version } = this.sentence
     for (const event of events) {
       this.sentence.hear(event, this.producer)
-      if (event.type === 'routed' && event.connection !== null) this.#others.add(event.connection)
+      if (event.type === 'routed' && event.connection !== null) this.#publishers.add(event.connection)
     }
-    // Among them are the page's own clients.
-    this.#others = new Set([...this.#others].slice(-OTHERS_MAX - 1 - this.clients.all.length))
+    // Keep enough ids for `OTHERS_MAX` other programs, even if all the page's own clients are among the latest.
+    this.#publishers = new Set([...this.#publishers].slice(-OTHERS_MAX - 1 - this.clients.all.length))
+
     this.picture?.play(events)
-    // Under heavy traffic, only the next scene is drawn.
+    // Draw at once only if the sentence has changed. Otherwise wait for the next scene, as traffic may be heavy.
     if (version !== this.sentence.version) this.requestUpdate()
     this.poll.refresh()
   }

@@ -14,7 +14,7 @@ import { rangesOf } from './source.js'
 const STEPS_MAX = 50
 const GROUPS_MAX = 20
 const NAMES_CHARS = 200
-/** How far the marker of a record's transaction is looked for, in fetches, and for how long in ms. */
+/** The limits of the search for a transaction's marker: the number of fetches, and the time in ms. */
 const PIECES_MAX = 16
 const SEARCH_MS = 15_000
 /** The order of steps within one ms. */
@@ -27,7 +27,8 @@ const ORDER = ['sent', 'truncated', 'appended', 'copied', 'watermark', 'acked', 
 const EFFECTS = { appended: ['copied', 'watermark', 'delivered'], watermark: ['delivered'] }
 
 /**
- * Brokers report late and separately, so a step of the leader gets the time of its first effect if that is earlier.
+ * Keeps causes before their effects. Brokers report late and separately, so a step of the leader gets the time of its
+ * first effect if that is earlier.
  * @param {import('../../state/ledger/journal.js').Step[]} steps
  */
 function causesFirst(steps) {
@@ -41,10 +42,10 @@ function causesFirst(steps) {
 /** Collects one record's history for the message viewer. */
 export class RecordHistory {
   #topic
-  #place
+  #position
 
   /**
-   * They stay when the journal forgets them.
+   * The record's steps. They are kept here even after the journal has dropped them.
    * @type {import('../../state/ledger/journal.js').Step[]}
    */
   #steps = []
@@ -55,7 +56,7 @@ export class RecordHistory {
    */
   #sender = null
 
-  #seen = 0
+  #journalCount = 0
   #isCut = false
   #isSearching = false
 
@@ -71,7 +72,7 @@ export class RecordHistory {
    */
   constructor(topic, place) {
     this.#topic = topic
-    this.#place = place
+    this.#position = place
   }
 
   /**
@@ -86,7 +87,8 @@ export class RecordHistory {
       ...{ kind, at, isBad: kind === 'lost' || kind === 'truncated' },
       text: t(`messages.record.${kind}`, { who: String(who), group, to }),
     }))
-    const { partition, offset, isLost } = this.#place
+
+    const { partition, offset, isLost } = this.#position
     // The offset of a lost record may belong to another one.
     if (!isLost) this.#sender ??= senderOf(this.#topic, partition, offset)
     if (!count('sent') && this.#sender !== null)
@@ -98,6 +100,7 @@ export class RecordHistory {
       const { outcome } = this.#transaction
       steps.push({ kind: 'transaction', text: t(`messages.transaction.${outcome}`), isBad: outcome === 'abort' })
     }
+
     const groups = isLost ? [] : this.#groups()
     const notes = [
       count('appended') > 1 && t('messages.reusedOffset'),
@@ -112,7 +115,7 @@ export class RecordHistory {
   /** @returns {import('../picture/route.js').RecordRoute | undefined} */
   get route() {
     this.#catchUp()
-    const { partition, offset, isLost } = this.#place
+    const { partition, offset, isLost } = this.#position
     const clients = this.#steps
       .filter(({ kind }) => kind === 'sent' || kind === 'delivered')
       .map(({ who, group }) => ({ name: String(who), group: group ?? null }))
@@ -122,13 +125,13 @@ export class RecordHistory {
     return isLost ? undefined : { topic: this.#topic, partition, offset, clients, groups: this.#committers() }
   }
 
-  /** Who has got it. Of an app's consumers, only their groups' commits are known. */
+  /** Says who has received the record. Of an app's consumers, only their groups' commits are known. */
   get readers() {
     this.#catchUp()
-    const got = this.#steps.filter(({ kind }) => kind === 'delivered')
-    const past = this.#committers().filter((name) => !got.some(({ group }) => group === name))
+    const deliveries = this.#steps.filter(({ kind }) => kind === 'delivered')
+    const past = this.#committers().filter((name) => !deliveries.some(({ group }) => group === name))
     const list = (/** @type {unknown[]} */ all) => ({ names: clipped([...new Set(all)].join(', '), NAMES_CHARS) })
-    const received = got.length && t('messages.receivedBy', list(got.map(({ who }) => who)))
+    const received = deliveries.length && t('messages.receivedBy', list(deliveries.map(({ who }) => who)))
     return [received, past.length && t('messages.committedBy', list(past))].filter(Boolean).join(' · ')
   }
 
@@ -142,25 +145,29 @@ export class RecordHistory {
   #catchUp() {
     if (!app.ledger) return
     const { journal } = app.ledger
-    const { partition, offset } = this.#place
-    const own = app.ledger.find(this.#topic, partition)
-    const news = journal.since(this.#seen, ({ book, from, to }) => book === own && from <= offset && offset < to)
-    this.#seen = journal.count
-    this.#isCut ||= this.#steps.length + news.length > STEPS_MAX
-    this.#steps = causesFirst([...this.#steps, ...news])
+    const { partition, offset } = this.#position
+    const ledger = app.ledger.find(this.#topic, partition)
+    const newSteps = journal.since(
+      this.#journalCount,
+      ({ book, from, to }) => book === ledger && from <= offset && offset < to,
+    )
+    this.#journalCount = journal.count
+    this.#isCut ||= this.#steps.length + newSteps.length > STEPS_MAX
+    this.#steps = causesFirst([...this.#steps, ...newSteps])
       .sort((a, b) => Math.floor(a.at) - Math.floor(b.at) || ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind))
       .slice(0, STEPS_MAX)
   }
 
   /**
-   * The producer's next marker tells.
+   * Finds out how the record's transaction ended, from the next marker of its producer.
    * @param {import('./reader.js').Row} row
    */
   async #findMarker(row) {
     const { partition, offset, batch } = row
     const [{ to } = { to: -1 }] = rangesOf({ topic: this.#topic, partition })
-    const known = this.#transaction
-    if (this.#isSearching || to <= known.to || (known.to >= 0 && known.outcome !== 'open')) return
+    const previous = this.#transaction
+    if (this.#isSearching || to <= previous.to || (previous.to >= 0 && previous.outcome !== 'open')) return
+
     this.#isSearching = true
     const reader = new Reader(this.#topic, AbortSignal.timeout(SEARCH_MS))
     try {
@@ -178,7 +185,7 @@ export class RecordHistory {
   }
 
   /**
-   * A record does not tell how its partition was chosen, so this only compares.
+   * Compares the record's partition with the hash of its key, because a record does not tell how it was partitioned.
    * @param {import('./reader.js').Row} row
    * @returns {Step}
    */
@@ -194,7 +201,7 @@ export class RecordHistory {
    * @returns {(Step & { group: string })[]}
    */
   #groups() {
-    const { partition, offset } = this.#place
+    const { partition, offset } = this.#position
     const name = `${this.#topic}-${partition}`
     return [...app.store.model.groups].flatMap(([group, { kind, committed, shared }]) => {
       const isShared = kind === 'share'
@@ -202,7 +209,7 @@ export class RecordHistory {
       if (typeof next !== 'number' || next < 0) return []
       const isPast = next > offset
       if (isPast && this.#steps.some((step) => step.kind === 'committed' && step.who === group)) return []
-      // A share group may have finished a record after its first unfinished one.
+      // A share group finishes records in any order, so the state of one after its start offset is unknown.
       if (isShared && !isPast) return []
       const state = isShared ? 'finished' : isPast ? 'past' : 'before'
       const silence = isShared ? null : app.store.sources.coordinator(group)

@@ -1,4 +1,4 @@
-// The rows of a list of merged partitions, by index. The list is a row of blocks. A block that nobody has looked at is
+// The rows of a list of merged partitions, by index. The list is a sequence of blocks. A block that was never drawn is
 // only ranges of offsets; it is split and read when one of its rows is drawn. Runs without a browser.
 import { Merger, from, sample, sizeOf } from './merge.js'
 
@@ -9,12 +9,13 @@ import { Merger, from, sample, sizeOf } from './merge.js'
  */
 /**
  * @template T
- * @typedef {{ ranges: Range[], size: number, rows: T[] | null }} Block size: its rows; until it is read, its offsets
+ * @typedef {{ ranges: Range[], size: number, rows: T[] | null }} Block `size` counts its rows, or its offsets until it
+ *   is read.
  */
 /**
  * @typedef {object} Viewer
  * @property {() => void} changed
- * @property {(index: number, removed: number, added: number) => void} spliced rows have come or gone
+ * @property {(index: number, removed: number, added: number) => void} spliced called when rows are removed or added
  * @property {() => boolean} isFollowing true if the reader is at the top and has no record open, so rows may move
  */
 
@@ -34,9 +35,10 @@ export class Listing {
   #newestFirst
   #keep
   #viewer
-  /** The offsets that are listed, and those that should be. */
+  /** The ranges of offsets that are listed. */
   #listed
-  #due
+  /** The ranges of offsets that should be listed. */
+  #target
   /** @type {Block<T>[]} */
   #blocks
 
@@ -44,18 +46,18 @@ export class Listing {
    * The blocks with rows, the least recently used first.
    * @type {Set<Block<T>>}
    */
-  #read = new Set()
+  #readBlocks = new Set()
 
   /** The latest timestamp that was read. */
-  #latest = -Infinity
+  #latestTimestamp = -Infinity
   /** True if records were listed in the order of their arrival, against their timestamps. */
   #isUnsorted = false
   /** @type {Promise<unknown>} */
   #queue = Promise.resolve()
   #isBusy = false
   /** The first missing row of the last drawing. */
-  #wanted = -1
-  #isDrawing = false
+  #wantedIndex = -1
+  #isWorkScheduled = false
   count = 0
   /** @type {unknown} */
   failure = null
@@ -71,7 +73,7 @@ export class Listing {
     this.#newestFirst = newestFirst
     this.#keep = keep
     this.#viewer = viewer
-    this.#due = this.#listed = ranges
+    this.#target = this.#listed = ranges
     this.#blocks = this.#blocksOf(ranges)
     this.count = sizeOf(ranges)
   }
@@ -83,14 +85,15 @@ export class Listing {
   at(index) {
     const { block, start } = find(this.#blocks, index)
     if (block?.rows) {
-      if (this.#read.delete(block)) this.#read.add(block)
+      if (this.#readBlocks.delete(block)) this.#readBlocks.add(block)
       return block.rows[index - start]
     }
-    if (!this.#isDrawing) {
-      this.#isDrawing = true
-      this.#wanted = index
+
+    if (!this.#isWorkScheduled) {
+      this.#isWorkScheduled = true
+      this.#wantedIndex = index
       queueMicrotask(() => {
-        this.#isDrawing = false
+        this.#isWorkScheduled = false
         this.#work()
       })
     }
@@ -102,7 +105,7 @@ export class Listing {
    * @param {RecordPosition} place
    */
   indexOf(place) {
-    const { block, start } = this.#findPlace(place)
+    const { block, start } = this.#findPosition(place)
     const index = block?.rows?.findIndex((row) => isAt(row, place)) ?? -1
     return index < 0 ? -1 : start + index
   }
@@ -112,13 +115,13 @@ export class Listing {
    * @param {RecordPosition} place
    */
   locate(place) {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#catchUp()
       for (;;) {
-        const { block, range } = this.#findPlace(place)
+        const { block, range } = this.#findPosition(place)
         if (!block || !range || block.rows) return
         const share = (place.offset - range.from) / (range.to - range.from)
-        await this.#step(this.#blocks, block, Math.floor(share * sizeOf(block.ranges)))
+        await this.#splitOrRead(this.#blocks, block, Math.floor(share * sizeOf(block.ranges)))
       }
     })
   }
@@ -128,7 +131,7 @@ export class Listing {
    * @param {Range[]} ranges the same partitions, with the same or later offsets
    */
   update(ranges) {
-    this.#due = ranges
+    this.#target = ranges
     this.#work()
   }
 
@@ -138,22 +141,25 @@ export class Listing {
   }
 
   /**
-   * Only one task at a time changes the blocks.
+   * Runs a task after the earlier ones, so that only one at a time changes the blocks.
    * @param {() => Promise<void>} task
    */
-  #inTurn(task) {
+  #enqueue(task) {
     const done = this.#queue.then(task)
     this.#queue = done.catch(() => {})
     return done
   }
 
   async #work() {
-    const isBehind = this.#due.some(({ from, to }, at) => from !== this.#listed[at].from || to !== this.#listed[at].to)
-    if (this.#isBusy || this.failure || !(isBehind || this.#wanted >= 0 || this.#canSort())) return
+    const isBehind = this.#target.some(
+      ({ from, to }, at) => from !== this.#listed[at].from || to !== this.#listed[at].to,
+    )
+    if (this.#isBusy || this.failure || !(isBehind || this.#wantedIndex >= 0 || this.#canSort())) return
+
     this.#isBusy = true
-    await this.#inTurn(async () => {
-      const index = this.#wanted
-      this.#wanted = -1
+    await this.#enqueue(async () => {
+      const index = this.#wantedIndex
+      this.#wantedIndex = -1
       while (index >= 0 && !(await this.#fill(this.#blocks, index)));
       await this.#catchUp()
     }).catch((error) => (this.failure = error))
@@ -166,43 +172,47 @@ export class Listing {
   }
 
   async #catchUp() {
-    const due = this.#due
-    if (due.some(({ from }, at) => from > this.#listed[at].from)) this.#dropBefore(due)
+    const target = this.#target
+    if (target.some(({ from }, at) => from > this.#listed[at].from)) this.#dropBefore(target)
+
     const ends = new Map(this.#listed.map(({ partition, to }) => [partition, to]))
-    const added = from(due, ({ partition }) => ends.get(partition) ?? 0)
+    const added = from(target, ({ partition }) => ends.get(partition) ?? 0)
     // Leaders report at different times, so records may arrive after later ones.
-    if (added.length) this.#isUnsorted ||= (await sample(this.#log, added, 0)).times[0] < this.#latest
+    if (added.length) this.#isUnsorted ||= (await sample(this.#log, added, 0)).times[0] < this.#latestTimestamp
+
     if (this.#canSort()) {
-      const blocks = await this.#withTop(due)
+      const blocks = await this.#blocksWithFirstScreen(target)
       if (this.#viewer.isFollowing()) {
         this.#isUnsorted = false
-        this.#listed = due
+        this.#listed = target
         this.#blocks = blocks
-        return this.#spliced(0, this.count, rowsIn(blocks))
+        return this.#reportSplice(0, this.count, rowsIn(blocks))
       }
     }
+
     const newest = this.#blocks.at(this.#newestFirst ? 0 : -1)
     if (newest && !newest.rows) {
-      // Its order is still open, so the new records are merged with it.
+      // The newest block is unread, so its order is not fixed yet, and the new records can join it.
       const starts = new Map([
         ...ends,
         ...newest.ranges.map(({ partition, from }) => /** @type {const} */ ([partition, from])),
       ])
-      newest.ranges = from(due, ({ partition }) => starts.get(partition) ?? 0)
+      newest.ranges = from(target, ({ partition }) => starts.get(partition) ?? 0)
       newest.size += sizeOf(added)
-      this.#listed = due
-      return this.#added(sizeOf(added))
+      this.#listed = target
+      return this.#reportAdded(sizeOf(added))
     }
-    const isSeen = this.#newestFirst && this.#viewer.isFollowing()
-    const blocks = isSeen ? await this.#withTop(added) : this.#blocksOf(added)
-    this.#listed = due
+
+    const areNewRowsVisible = this.#newestFirst && this.#viewer.isFollowing()
+    const blocks = areNewRowsVisible ? await this.#blocksWithFirstScreen(added) : this.#blocksOf(added)
+    this.#listed = target
     this.#blocks = this.#newestFirst ? blocks.concat(this.#blocks) : this.#blocks.concat(blocks)
-    this.#added(rowsIn(blocks))
+    this.#reportAdded(rowsIn(blocks))
   }
 
   /** @param {number} rows */
-  #added(rows) {
-    if (rows) this.#spliced(this.#newestFirst ? 0 : this.count, 0, rows)
+  #reportAdded(rows) {
+    if (rows) this.#reportSplice(this.#newestFirst ? 0 : this.count, 0, rows)
   }
 
   /** @param {Range[]} ranges */
@@ -231,17 +241,17 @@ export class Listing {
   }
 
   /**
-   * Blocks whose first rows are read.
+   * Makes the blocks for these ranges, and reads enough rows to fill a screen.
    * @param {Range[]} ranges
    */
-  async #withTop(ranges) {
+  async #blocksWithFirstScreen(ranges) {
     const blocks = this.#blocksOf(ranges)
     for (let index = 0; index < Math.min(SCREEN_ROWS, rowsIn(blocks));) if (await this.#fill(blocks, index)) index++
     return blocks
   }
 
   /**
-   * One step towards a row. True if none was needed.
+   * Takes one step towards reading a row. Returns true if the row was already read or does not exist.
    * @param {Block<T>[]} blocks
    * @param {number} index
    */
@@ -249,7 +259,7 @@ export class Listing {
     const { block, start } = find(blocks, index)
     if (!block || block.rows) return true
     const share = (index - start) / block.size
-    await this.#step(blocks, block, Math.floor(sizeOf(block.ranges) * (this.#newestFirst ? 1 - share : share)))
+    await this.#splitOrRead(blocks, block, Math.floor(sizeOf(block.ranges) * (this.#newestFirst ? 1 - share : share)))
     return false
   }
 
@@ -257,44 +267,46 @@ export class Listing {
    * Splits or reads a block.
    * @param {Block<T>[]} blocks
    * @param {Block<T>} block
-   * @param {number} rank from the oldest
+   * @param {number} rank the position of the wanted record in the block, counted from the oldest
    */
-  async #step(blocks, block, rank) {
-    const found = await this.#merger.step(block.ranges, rank, this.#keep)
+  async #splitOrRead(blocks, block, rank) {
+    const result = await this.#merger.step(block.ranges, rank, this.#keep)
     const at = blocks.indexOf(block)
     const start = blocks === this.#blocks ? rowsIn(blocks.slice(0, at)) : null
-    if ('parts' in found) {
-      const parts = found.parts.flatMap((ranges) => this.#blocksOf(ranges))
+    if ('parts' in result) {
+      const parts = result.parts.flatMap((ranges) => this.#blocksOf(ranges))
       blocks.splice(at, 1, ...(this.#newestFirst ? parts.reverse() : parts))
       return this.#resize(block, start, rowsIn(parts))
     }
-    for (const { timestamp } of found.kept) this.#latest = Math.max(this.#latest, timestamp)
-    block.rows = this.#newestFirst ? found.kept.reverse() : found.kept
+
+    for (const { timestamp } of result.kept) this.#latestTimestamp = Math.max(this.#latestTimestamp, timestamp)
+    block.rows = this.#newestFirst ? result.kept.reverse() : result.kept
     this.#resize(block, start, block.rows.length)
-    this.#read.add(block)
-    const [oldest] = this.#read
-    if (this.#read.size > READ_MAX && this.#read.delete(oldest)) oldest.rows = null
+
+    this.#readBlocks.add(block)
+    const [oldest] = this.#readBlocks
+    if (this.#readBlocks.size > READ_MAX && this.#readBlocks.delete(oldest)) oldest.rows = null
   }
 
   /**
    * @param {Block<T>} block
-   * @param {number | null} start null: it is not listed yet
+   * @param {number | null} start the index of the block's first row, or null if the block is not listed yet
    * @param {number} size
    */
   #resize(block, start, size) {
     const before = block.size
     block.size = size
-    if (start !== null && size !== before) this.#spliced(start, before, size)
+    if (start !== null && size !== before) this.#reportSplice(start, before, size)
   }
 
   /** @type {Viewer['spliced']} */
-  #spliced(index, removed, added) {
+  #reportSplice(index, removed, added) {
     this.count += added - removed
     this.#viewer.spliced(index, removed, added)
   }
 
   /** @param {RecordPosition} place */
-  #findPlace({ partition, offset }) {
+  #findPosition({ partition, offset }) {
     let start = 0
     for (const block of this.#blocks) {
       const range = block.ranges.find((one) => one.partition === partition && one.from <= offset && offset < one.to)

@@ -12,7 +12,7 @@ import { Merger, from } from './merge.js'
 const MATCHES_MAX = 1000
 
 /**
- * For a scan: slices are large enough that each fetch brings many records.
+ * A merger for scans, whose slices are large enough that each fetch brings many records.
  * @param {Reader} reader
  * @param {Range[]} ranges
  */
@@ -26,13 +26,13 @@ export class Matches {
   #rows = []
 
   /**
-   * The offsets that are searched; null during a search, and after one that did not end.
+   * The offsets that have been searched. It is null during a search, and after one that did not finish.
    * @type {Range[] | null}
    */
-  #searched = null
+  #searchedRanges = null
 
   /** The number of records that were searched. */
-  #looked = 0
+  #searchedCount = 0
   /** @type {unknown} */
   failure = null
 
@@ -52,7 +52,7 @@ export class Matches {
 
   get summary() {
     const { count } = this
-    return t(count < MATCHES_MAX ? 'records.found' : 'records.searchFull', { count, looked: this.#looked })
+    return t(count < MATCHES_MAX ? 'records.found' : 'records.searchFull', { count, looked: this.#searchedCount })
   }
 
   /** @param {number} index */
@@ -74,7 +74,7 @@ export class Matches {
     await this.#scan(reader, ranges, this.#rows, (done, of) =>
       progress(done, of, t('records.searched', { done, of, found: this.count })),
     )
-    this.#searched = ranges
+    this.#searchedRanges = ranges
   }
 
   /**
@@ -83,12 +83,13 @@ export class Matches {
    */
   async update(ranges) {
     const { newestFirst, viewer } = this.#options
-    const searched = this.#searched
+    const searched = this.#searchedRanges
     if (!searched || this.failure) return
     const ends = new Map(searched.map(({ partition, to }) => [partition, to]))
     const added = from(ranges, ({ partition }) => ends.get(partition) ?? 0)
     if (!added.length || (!newestFirst && this.count >= MATCHES_MAX)) return
-    this.#searched = null
+
+    this.#searchedRanges = null
     try {
       /** @type {import('./row.js').RecordSummary[]} */
       const rows = []
@@ -98,7 +99,7 @@ export class Matches {
     } catch (error) {
       this.failure = error
     }
-    this.#searched = this.failure ? searched : ranges
+    this.#searchedRanges = this.failure ? searched : ranges
     viewer.changed()
   }
 
@@ -116,7 +117,7 @@ export class Matches {
   async #scan(reader, ranges, rows, progress) {
     const { keep, newestFirst } = this.#options
     for await (const slice of scannerOf(reader, ranges).scan(ranges, newestFirst, keep, progress)) {
-      this.#looked += slice.looked
+      this.#searchedCount += slice.looked
       if (rows.push(...slice.kept.slice(0, MATCHES_MAX - rows.length)) >= MATCHES_MAX) break
     }
   }

@@ -1,11 +1,11 @@
-// Merges partitions into one order without reading all of them. Ranges of offsets are split at a time, again and again,
-// until they are small enough to be read and sorted. So any place in a topic is a few requests away.
+// Merges partitions into one order without reading all of them. Ranges of offsets are split at a timestamp,
+// recursively, until they are small enough to be read and sorted. So any position in a topic is a few requests away.
 //
 // The records of a partition always keep the order of their offsets. Between partitions the timestamp decides, then the
 // partition's number. That order is exact if timestamps never fall within a partition. Runs without a browser.
 
 /**
- * @typedef {{ partition: number, from: number, to: number }} Range of offsets, without `to`
+ * @typedef {{ partition: number, from: number, to: number }} Range The offsets from `from` up to, but without, `to`.
  * @typedef {object} RecordPosition
  * @property {number} partition
  * @property {number} offset
@@ -36,7 +36,7 @@ const WORK_MS = 12
 export const sizeOf = (ranges) => ranges.reduce((sum, { from, to }) => sum + to - from, 0)
 
 /**
- * The parts of ranges from an offset on, and before one.
+ * Cuts each range to the offsets from `at(range)` on, and drops the empty ones. `before` keeps the other part.
  * @param {Range[]} ranges
  * @param {(range: Range) => number} at
  */
@@ -48,7 +48,7 @@ const before = (ranges, at) =>
 const hasOffsets = (/** @type {Range} */ range) => range.from < range.to
 
 /**
- * The older and the newer part.
+ * Splits ranges at an offset in each partition, and returns the older and the newer part.
  * @param {Range[]} ranges
  * @param {Map<number, number>} cuts by partition
  */
@@ -59,11 +59,11 @@ const cut = (ranges, cuts) =>
  * @param {Range[]} ranges
  * @param {(range: Range) => Promise<unknown>} work
  */
-async function forEach(ranges, work) {
-  const left = ranges.values()
+async function forEachInParallel(ranges, work) {
+  const remaining = ranges.values()
   await Promise.all(
     ranges.slice(0, PARALLEL).map(async () => {
-      for (const range of left) await work(range)
+      for (const range of remaining) await work(range)
     }),
   )
 }
@@ -84,16 +84,17 @@ async function firstIn(log, { partition, from, to }) {
 }
 
 /**
- * The parts before a time and since then.
+ * Splits ranges into the part before a time and the part since then. If the brokers can't look up the offsets, it finds
+ * them by binary search.
  * @param {Log} log
  * @param {Range[]} ranges
  * @param {number} time
  */
 export async function cutAtTime(log, ranges, time) {
-  const known = await log.offsetsAt(time)
-  const cuts = known ?? new Map()
-  if (!known)
-    await forEach(ranges, async ({ partition, from, to }) => {
+  const brokerOffsets = await log.offsetsAt(time)
+  const cuts = brokerOffsets ?? new Map()
+  if (!brokerOffsets)
+    await forEachInParallel(ranges, async ({ partition, from, to }) => {
       while (from < to) {
         const middle = Math.floor((from + to) / 2)
         const row = await firstIn(log, { partition, from: middle, to })
@@ -106,7 +107,7 @@ export async function cutAtTime(log, ranges, time) {
 }
 
 /**
- * Looks at one record in each of a few ranges. Large ranges are chosen more often.
+ * Samples the timestamp of one record in each of a few ranges. Large ranges are chosen more often.
  * @param {Log} log
  * @param {Range[]} ranges
  * @param {number} share how far into each range, from 0 to 1
@@ -120,7 +121,8 @@ export async function sample(log, ranges, share) {
   const times = []
   /** @type {Range[]} */
   const empty = []
-  await forEach(chosen, async (range) => {
+
+  await forEachInParallel(chosen, async (range) => {
     for (let into = Math.floor((range.to - range.from) * share); ; into = Math.floor(into / 2)) {
       const row = await firstIn(log, { ...range, from: range.from + into })
       if (row) return times.push(row.timestamp)
@@ -131,7 +133,7 @@ export async function sample(log, ranges, share) {
 }
 
 /**
- * Splits ranges into an older and a newer part, neither of them without offsets.
+ * Splits ranges into an older and a newer part, neither of which is empty.
  * @param {Log} log
  * @param {Range[]} ranges
  * @param {number} rank about how many offsets the older part should have
@@ -144,9 +146,11 @@ async function split(log, ranges, rank) {
     const at = (/** @type {Range} */ { from, to }) => from - taken(passed) + taken((passed += to - from))
     return cut(ranges, new Map(ranges.map((range) => [range.partition, at(range)])))
   }
+
   const { times, empty } = ranges.length > 1 ? await sample(log, ranges, share) : { times: [], empty: [] }
   if (!times.length && empty.length && empty.length < ranges.length)
     return [ranges.filter((range) => empty.includes(range)), ranges.filter((range) => !empty.includes(range))]
+
   for (const time of new Set(
     times.length ? [times[Math.floor(share * times.length)], ...times.slice(-1), times[0]] : [],
   )) {
@@ -157,6 +161,7 @@ async function split(log, ranges, rank) {
     // All records have this timestamp.
     if (since.length && until.length) return byCount((passed) => Math.min(passed, rank))
   }
+
   // There is one partition, or the timestamps are out of order. Each range gives its share.
   return byCount((passed) => Math.round(passed * share))
 }
@@ -164,9 +169,9 @@ async function split(log, ranges, rank) {
 /** @template {TimedPosition} R */
 export class Merger {
   #log
-  #records
+  #targetRecords
   /** The most offsets that are read at once. It grows where compaction has left few records. */
-  #reach
+  #offsetsMax
 
   /**
    * @param {Log<R>} log
@@ -174,7 +179,7 @@ export class Merger {
    */
   constructor(log, records) {
     this.#log = log
-    this.#reach = this.#records = records
+    this.#offsetsMax = this.#targetRecords = records
   }
 
   /**
@@ -184,24 +189,25 @@ export class Merger {
    * @param {number} rank of the wanted offset, from the oldest
    * @param {(row: R) => T | null | Promise<T | null>} keep what to keep of a record; null: nothing
    * @param {(offsets: number) => void} [progress]
-   * @returns {Promise<{ parts: Range[][] } | { kept: T[], looked: number }>} looked: the number of records
+   * @returns {Promise<{ parts: Range[][] } | { kept: T[], looked: number }>} `looked` counts the records that were read
    */
   async step(ranges, rank, keep, progress) {
     const size = sizeOf(ranges)
-    if (size <= this.#reach) {
+    if (size <= this.#offsetsMax) {
       const read = await this.#read(ranges, keep, progress)
-      if (!read) this.#reach = Math.max(this.#records, size / 4)
+      if (!read) this.#offsetsMax = Math.max(this.#targetRecords, size / 4)
       else {
-        this.#reach = read.looked < size / 4 ? Math.max(this.#reach, size * 4) : this.#records
+        this.#offsetsMax = read.looked < size / 4 ? Math.max(this.#offsetsMax, size * 4) : this.#targetRecords
         return read
       }
     }
-    const margin = Math.floor(Math.min(size / 2, this.#reach * 0.75))
+
+    const margin = Math.floor(Math.min(size / 2, this.#offsetsMax * 0.75))
     return { parts: await split(this.#log, ranges, Math.min(Math.max(rank, margin), size - margin)) }
   }
 
   /**
-   * All that is kept of the ranges' records, in order and in slices.
+   * Yields what `keep` returns for the ranges' records, in order and in slices.
    * @template T
    * @param {Range[]} ranges
    * @param {boolean} newestFirst
@@ -209,23 +215,23 @@ export class Merger {
    * @param {(done: number, of: number) => void} [progress] in offsets
    */
   async *scan(ranges, newestFirst, keep, progress) {
-    const of = sizeOf(ranges)
+    const total = sizeOf(ranges)
     let done = 0
     const stack = [ranges]
     for (let next; (next = stack.pop());) {
       const size = sizeOf(next)
-      const found = await this.step(next, newestFirst ? size : 0, keep, (read) => progress?.(done + read, of))
-      if ('parts' in found) stack.push(...(newestFirst ? found.parts : found.parts.reverse()))
+      const result = await this.step(next, newestFirst ? size : 0, keep, (read) => progress?.(done + read, total))
+      if ('parts' in result) stack.push(...(newestFirst ? result.parts : result.parts.reverse()))
       else {
         done += size
-        if (newestFirst) found.kept.reverse()
-        yield found
+        if (newestFirst) result.kept.reverse()
+        yield result
       }
     }
   }
 
   /**
-   * Null if there are far more records than expected.
+   * Reads ranges and sorts what is kept of their records. Returns null if there are far more records than expected.
    * @template T
    * @param {Range[]} ranges
    * @param {(row: R) => T | null | Promise<T | null>} keep
@@ -233,12 +239,13 @@ export class Merger {
    */
   async #read(ranges, keep, progress) {
     /** @type {{ time: number, partition: number, item: T }[]} */
-    const found = []
-    const limit = this.#records * 4
+    const entries = []
+    const limit = this.#targetRecords * 4
     let looked = 0
     let done = 0
-    let rested = performance.now()
-    await forEach(ranges, async ({ partition, from, to }) => {
+    let lastYieldAt = performance.now()
+
+    await forEachInParallel(ranges, async ({ partition, from, to }) => {
       // A record is never sorted before an earlier one of its partition.
       let time = -Infinity
       while (from < to && looked <= limit) {
@@ -248,17 +255,21 @@ export class Merger {
           time = Math.max(time, row.timestamp)
           const kept = keep(row)
           const item = kept instanceof Promise ? await kept : kept
-          if (item !== null) found.push({ time, partition, item })
-          if (performance.now() - rested < WORK_MS) continue
+          if (item !== null) entries.push({ time, partition, item })
+          if (performance.now() - lastYieldAt < WORK_MS) continue
           await new Promise((resolve) => setTimeout(resolve))
-          rested = performance.now()
+          lastYieldAt = performance.now()
         }
         done += Math.min(piece.to, to) - from
         from = piece.to
         progress?.(done)
       }
     })
+
     if (looked > limit) return null
-    return { kept: found.sort((a, b) => a.time - b.time || a.partition - b.partition).map(({ item }) => item), looked }
+    return {
+      kept: entries.sort((a, b) => a.time - b.time || a.partition - b.partition).map(({ item }) => item),
+      looked,
+    }
   }
 }

@@ -46,7 +46,7 @@ export class Reader {
    */
   async piece(partition, offset) {
     this.#signal.throwIfAborted()
-    const piece = this.#kept(partition, offset) ?? (await this.#fetch(partition, offset))
+    const piece = this.#cachedPiece(partition, offset) ?? (await this.#fetch(partition, offset))
     let rows = 0
     let bytes = 0
     const fits = (/** @type {Piece} */ one) =>
@@ -56,7 +56,7 @@ export class Reader {
   }
 
   /**
-   * Null if there is no record at that offset.
+   * The record at an offset, or null if there is none.
    * @param {import('./merge.js').RecordPosition} place
    */
   async get({ partition, offset }) {
@@ -89,7 +89,7 @@ export class Reader {
    */
   outcomeOf({ partition, offset }, producerId, highWatermark) {
     for (let next = offset; next < highWatermark;) {
-      const piece = this.#kept(partition, next)
+      const piece = this.#cachedPiece(partition, next)
       if (!piece) return null
       const marker = piece.markers.find((row) => row.offset > offset && row.batch.producerId === producerId)
       if (marker) return markerOf(marker.key)
@@ -102,7 +102,7 @@ export class Reader {
    * @param {number} partition
    * @param {number} offset
    */
-  #kept(partition, offset) {
+  #cachedPiece(partition, offset) {
     return this.#pieces.find((one) => one.partition === partition && one.from <= offset && offset < one.to)
   }
 
@@ -115,7 +115,7 @@ export class Reader {
     const call = { topic: this.#topic, partition, maxBytes: PIECE_BYTES, timeout: TIMEOUT_MS, signal: this.#signal }
     const { bytes, logStart, highWatermark } = await app.source.fetchBatches({ ...call, offset }).catch((error) => {
       if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
-      // The records were deleted in the meantime: go on at the log start.
+      // The records were deleted in the meantime, so continue at the log start.
       return app.source.fetchBatches(call)
     })
     if (offset >= highWatermark) throw new Error(t('records.noneYet', { partition, offset }))

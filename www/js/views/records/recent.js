@@ -27,14 +27,14 @@ import { rangesOf } from './source.js'
 const EVERY_MS = 500
 /** The most records, and bytes of their batches, that are kept. */
 const KEPT_MAX = { records: 1000, bytes: 16 << 20 }
-/** In each turn, so many partitions are read, and so many of the newest records of each. */
+/** Each turn reads at most this many partitions, and this many of the newest records of each. */
 const PARTITIONS_MAX = 24
 const RECORDS_MAX = 50
-/** So many of the newest records are searched for the marker of a kept record's transaction. */
+/** The most unread records that are searched for the marker of a kept record's transaction. */
 const SEARCHED_MAX = 5000
 
 /**
- * The records stay while the view is hidden, and for the next search. Newest first.
+ * The kept records by id, newest first. They stay while the view is hidden, and for the next search.
  * @type {Map<number, Item>}
  */
 let kept = new Map()
@@ -42,9 +42,9 @@ let kept = new Map()
  * Where the next reading of each partition begins. The least recently read are first.
  * @type {Map<string, number>}
  */
-const ends = new Map()
+const nextOffsets = new Map()
 /**
- * Of each topic, when it was last read.
+ * The incarnation of each topic when it was last read, to detect that a topic was created again.
  * @type {Map<string, unknown>}
  */
 let incarnations = new Map()
@@ -61,18 +61,20 @@ function dropDeleted() {
       rangesOf({ topic, partition: null }).map((range) => ({ ...range, topic, name: `${topic}-${range.partition}` })),
     )
   const byName = new Map(ranges.map((range) => [range.name, range]))
-  for (const [name, end] of ends) {
+
+  for (const [name, end] of nextOffsets) {
     const topic = name.replace(/-\d+$/, '')
     if (sources.incarnation(topic) === incarnations.get(topic))
-      ends.set(name, Math.min(end, byName.get(name)?.to ?? end))
-    else ends.delete(name)
+      nextOffsets.set(name, Math.min(end, byName.get(name)?.to ?? end))
+    else nextOffsets.delete(name)
   }
+
   incarnations = new Map(app.store.userTopics().map((topic) => [topic, sources.incarnation(topic)]))
-  const left = [...kept].filter(([, { topic, partition, offset }]) => {
+  const remaining = [...kept].filter(([, { topic, partition, offset }]) => {
     const name = `${topic}-${partition}`
-    return offset >= (byName.get(name)?.from ?? 0) && offset < (ends.get(name) ?? 0)
+    return offset >= (byName.get(name)?.from ?? 0) && offset < (nextOffsets.get(name) ?? 0)
   })
-  if (left.length < kept.size) kept = new Map(left)
+  if (remaining.length < kept.size) kept = new Map(remaining)
   return ranges
 }
 
@@ -80,22 +82,22 @@ async function refresh() {
   if (isReading) return
   isReading = true
   const ranges = dropDeleted()
-  await readNews(ranges).finally(() => (isReading = false))
+  await readNewRecords(ranges).finally(() => (isReading = false))
   isPartial = sizeOf(ranges) > kept.size
 }
 
-/** The records that are kept now. A later call also has those that have arrived until this one. */
+/** Returns the records that are kept now, and starts a refresh whose records a later call will have. */
 export function recentRecords() {
   refresh()
   return kept.values()
 }
 
 /**
- * Gives the records of a marker's producer their outcome.
+ * Gives a marker's outcome to the open records of its producer, and returns the records that are still open.
  * @param {Item[]} open
  * @param {import('./reader.js').Row} marker
  */
-function stillOpen(open, { key, batch }) {
+function applyMarker(open, { key, batch }) {
   for (const one of open) if (one.batch.producerId === batch.producerId) one.outcome = markerOf(key)
   return open.filter(({ outcome }) => outcome === 'open')
 }
@@ -104,25 +106,27 @@ function stillOpen(open, { key, batch }) {
  * Reads what has arrived.
  * @param {ReturnType<typeof dropDeleted>} ranges
  */
-async function readNews(ranges) {
-  const due = ranges.filter(({ name, from, to }) => from < to && ends.get(name) !== to)
-  const turns = new Map([...ends.keys()].map((name, turn) => [name, turn]))
+async function readNewRecords(ranges) {
+  const due = ranges.filter(({ name, from, to }) => from < to && nextOffsets.get(name) !== to)
+  const turns = new Map([...nextOffsets.keys()].map((name, turn) => [name, turn]))
   due.sort((a, b) => (turns.get(a.name) ?? -1) - (turns.get(b.name) ?? -1))
+
   const read = async (/** @type {(typeof due)[0]} */ { topic, name, partition, from, to }) => {
-    const start = Math.max(from, to - RECORDS_MAX, ends.get(name) ?? 0)
+    const start = Math.max(from, to - RECORDS_MAX, nextOffsets.get(name) ?? 0)
     const reader = new Reader(topic, AbortSignal.timeout(10 * EVERY_MS))
     /** @type {Item[]} */
     const rows = []
     let open = [...kept.values()].filter(
       (one) => one.outcome === 'open' && one.topic === topic && one.partition === partition,
     )
-    const unread = Math.max(from, ends.get(name) ?? 0)
-    if (to - unread > SEARCHED_MAX) for (const one of open.splice(0)) one.outcome = null
-    for (let next = open.length ? unread : start; next < to;) {
+
+    const firstUnread = Math.max(from, nextOffsets.get(name) ?? 0)
+    if (to - firstUnread > SEARCHED_MAX) for (const one of open.splice(0)) one.outcome = null
+    for (let next = open.length ? firstUnread : start; next < to;) {
       const piece = await reader.piece(partition, next)
       for (const row of piece.rows) {
         if (row.offset < next || row.offset >= to) continue
-        if (row.batch.control) open = stillOpen(open, row)
+        if (row.batch.control) open = applyMarker(open, row)
         else if (row.offset >= start) {
           /** @type {Item} */
           const item = { ...row, topic, outcome: row.batch.transactional ? 'open' : undefined }
@@ -132,15 +136,18 @@ async function readNews(ranges) {
       }
       next = piece.to
     }
-    ends.delete(name)
-    ends.set(name, to)
+
+    nextOffsets.delete(name)
+    nextOffsets.set(name, to)
     return rows
   }
+
   // A partition that can't be read now is read in a later turn.
-  const news = (await Promise.all(due.slice(0, PARTITIONS_MAX).map((one) => read(one).catch(() => [])))).flat()
-  // Without news, a marker may still have changed a row.
+  const newRecords = (await Promise.all(due.slice(0, PARTITIONS_MAX).map((one) => read(one).catch(() => [])))).flat()
+  // Make a new map after any read, even without new records, because a marker may have changed a row's outcome.
   if (!due.length) return
-  const all = [...news.map((item) => /** @type {const} */ ([++lastId, item])), ...kept]
+
+  const all = [...newRecords.map((item) => /** @type {const} */ ([++lastId, item])), ...kept]
   all.sort(([a, one], [b, other]) => other.timestamp - one.timestamp || b - a)
   const batches = new Set()
   let bytes = 0

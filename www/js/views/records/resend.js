@@ -13,7 +13,7 @@ import { headerName, partOf } from '../schemas/decode.js'
 const countOf = (/** @type {string} */ topic) => app.store.sources.partitions(topic).length
 
 /** The headers of a dead letter (KIP-1191) begin with this. */
-const DEAD = '__dlq.errors.'
+const DEAD_LETTER_PREFIX = '__dlq.errors.'
 
 /**
  * A dead letter as it was before it failed, since it would otherwise go to its dead-letter topic again.
@@ -22,12 +22,13 @@ const DEAD = '__dlq.errors.'
  */
 function beforeFailure(topic, row) {
   const all = headersOf(row.headers)
-  const fact = (/** @type {string} */ name) => loosely(all.findLast(([own]) => own === DEAD + name)?.[1] ?? null)
-  // A share group's dead letter may be only a note, and null would then be sent as a tombstone.
-  if (row.value === null || !app.store.userTopics().includes(fact('topic')))
+  const errorHeader = (/** @type {string} */ name) =>
+    loosely(all.findLast(([key]) => key === DEAD_LETTER_PREFIX + name)?.[1] ?? null)
+  // Don't restore a dead letter without a value: a share group's may be only a note, and would become a tombstone.
+  if (row.value === null || !app.store.userTopics().includes(errorHeader('topic')))
     return { topic, partition: row.partition, headers: all }
-  const headers = all.filter(([name]) => !name.startsWith(DEAD))
-  return { topic: fact('topic'), partition: Number(fact('partition')), headers }
+  const headers = all.filter(([name]) => !name.startsWith(DEAD_LETTER_PREFIX))
+  return { topic: errorHeader('topic'), partition: Number(errorHeader('partition')), headers }
 }
 
 /**
@@ -45,9 +46,9 @@ export async function resendRecord(storedIn, row) {
     { isNullable: true },
   )
   // A key that another partitioner has placed must stay in its partition, or its records lose their order.
-  const isPlaced = row.key !== null && countOf(topic) > 0 && partitionOfKey(row.key, countOf(topic)) !== partition
+  const keepsPartition = row.key !== null && countOf(topic) > 0 && partitionOfKey(row.key, countOf(topic)) !== partition
   return resend({
-    values: { topic, partition: isPlaced ? String(partition) : '' },
+    values: { topic, partition: keepsPartition ? String(partition) : '' },
     rules: {
       topic: (name) => (app.store.userTopics().includes(name) ? '' : t('topics.none', { topic: name })),
       partition: (text, values) => text.trim() && wholeNumber(0, Math.max(0, countOf(values.topic) - 1))(text, values),

@@ -1,4 +1,4 @@
-// A topic's records for the message list: merged, live, and searched if there is a test.
+// A topic's records for the message list: merged from its partitions, live, and filtered if there is a search.
 import { html } from 'lit'
 import { emptyState } from '../../kit/parts.js'
 import { app } from '../../app.js'
@@ -61,7 +61,7 @@ export class RecordSource extends Source {
    * The record to scroll to when it is listed.
    * @type {RecordPosition | null}
    */
-  #due = null
+  #scrollTarget = null
 
   /**
    * @param {Selection} selection
@@ -87,7 +87,7 @@ export class RecordSource extends Source {
    * @param {RecordPosition} place
    */
   reveal(place) {
-    this.#due = place
+    this.#scrollTarget = place
     this.requestUpdate()
   }
 
@@ -99,6 +99,7 @@ export class RecordSource extends Source {
       .concat(`${schemas.version}`)
       .join()
     const incarnation = app.store.sources.incarnation(this.#selection.topic)
+
     if (!this.#rows) this.#open(ranges)
     else if (
       incarnation !== this.#incarnation ||
@@ -107,9 +108,10 @@ export class RecordSource extends Source {
     ) {
       const top = this.virtual?.top ? this.virtual.first : NaN
       const visible = Array.from({ length: top >= 0 ? 20 : 0 }, (_, row) => this.#rows?.at(top + row))
-      this.#due ??= visible.find((row) => ranges.some(({ partition }) => partition === row?.partition)) ?? null
+      this.#scrollTarget ??= visible.find((row) => ranges.some(({ partition }) => partition === row?.partition)) ?? null
       this.#open(ranges)
-    } else if (this.isLive || this.#due) this.#ranges = ranges
+    } else if (this.isLive || this.#scrollTarget) this.#ranges = ranges
+
     this.#epochs = epochs
     this.#incarnation = incarnation
     this.#rows?.update(this.#ranges)
@@ -117,17 +119,19 @@ export class RecordSource extends Source {
 
   async updated() {
     const rows = this.#rows
-    const due = this.#due
-    if (!due || this.searching.running) return
-    if (!this.#ranges.some(({ partition, to }) => partition === due.partition && due.offset < to)) return
-    this.#due = null
-    // If the record can't be read, neither can the visible rows, and they tell why.
-    if (rows instanceof Listing) await rows.locate(due).catch(() => {})
+    const target = this.#scrollTarget
+    if (!target || this.searching.running) return
+    if (!this.#ranges.some(({ partition, to }) => partition === target.partition && target.offset < to)) return
+
+    this.#scrollTarget = null
+    // Ignore a failure here: the visible rows then fail too, and they show the error.
+    if (rows instanceof Listing) await rows.locate(target).catch(() => {})
     this.requestUpdate()
     await this.list?.updateComplete
+
     const list = this.virtual
-    const index = rows?.indexOf(due) ?? -1
-    if (rows !== this.#rows) this.#due ??= this.picked && due
+    const index = rows?.indexOf(target) ?? -1
+    if (rows !== this.#rows) this.#scrollTarget ??= this.picked && target
     if (!list || index < 0 || rows !== this.#rows) return
     list.active = index
     list.scrollToIndex(index, true)
@@ -152,6 +156,7 @@ export class RecordSource extends Source {
     }
     this.#ranges = ranges
     this.toTop()
+
     const rows = (this.#rows = test
       ? new Matches(reader, { keep: this.#matching(brief), newestFirst, viewer })
       : new Listing(reader, ranges, {
@@ -181,18 +186,20 @@ export class RecordSource extends Source {
       heading: rows instanceof Matches ? rows.summary : count,
       waiting: waiting ? t('records.waiting', { count: waiting }) : '',
       unseen: t('records.unseen', { count: this.unseen }),
-      note: silence ? html`<p class="note warn" data-unreadable>${this.#missing()} ${lastKnown(silence)}</p>` : '',
+      note: silence
+        ? html`<p class="note warn" data-unreadable>${this.#leaderlessNote()} ${lastKnown(silence)}</p>`
+        : '',
       failure: rows.failure,
       retry: () => rows.retry(),
       count: rows.count,
       columns: columns(this.columns),
       row: (index) => {
-        const found = rows.at(index)
-        if (!found) return undefined
-        const { transaction, partition } = found
+        const record = rows.at(index)
+        if (!record) return undefined
+        const { transaction, partition } = record
         const outcome =
-          transaction === null ? null : this.#reader?.outcomeOf(found, transaction, ends.get(partition) ?? 0)
-        return line(found, outcome ?? null, this.columns)
+          transaction === null ? null : this.#reader?.outcomeOf(record, transaction, ends.get(partition) ?? 0)
+        return line(record, outcome ?? null, this.columns)
       },
       refAt: (index) => rows.at(index),
       selected: this.picked ? rows.indexOf(this.picked) : -1,
@@ -207,7 +214,7 @@ export class RecordSource extends Source {
   }
 
   /**
-   * Gives null for a record that does not match.
+   * Wraps `keep` so that it returns null for a record that does not match the search.
    * @template T
    * @param {(...given: Parameters<typeof brief>) => T} keep
    */
@@ -227,7 +234,7 @@ export class RecordSource extends Source {
   }
 
   /** The sentence about the partitions without a leader. */
-  #missing() {
+  #leaderlessNote() {
     const missing = partitionsOf(this.#selection).flatMap(({ leader, index }) => (leader === null ? [index] : []))
     const partitions =
       missing.slice(0, NAMED_MAX).join(', ') + (missing.length > NAMED_MAX ? `, … (${number(missing.length)})` : '')
@@ -243,7 +250,7 @@ export class RecordSource extends Source {
       write: async (format, { signal, progress, measured, add }) => {
         const { head, line } = FORMATS[format]
         const ranges = this.#ranges
-        const missing = this.#missing()
+        const missing = this.#leaderlessNote()
         const write = (/** @type {import('./reader.js').Row} */ row) => measured(line(row))
         const keep = test ? this.#matching(write) : write
         const slices = scannerOf(new Reader(topic, signal), ranges).scan(ranges, newestFirst, keep, progress)

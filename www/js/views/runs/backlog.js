@@ -10,7 +10,7 @@ import { deadLettersOf, groupOf, isSamePlace, placesOf } from '../../services/mo
 
 /** A killed member stays in its group until its session times out. In ms. */
 const LEAVE_MS = 20_000
-const LOOK_MS = 50
+const POLL_MS = 50
 
 const SCHEDULED_MAX = 1000
 
@@ -54,18 +54,19 @@ export async function queuesOf(system, wanted) {
   const used = wanted.flatMap((one) =>
     placesOf(broker, one).filter(({ name }) => name !== deadLettersOf(broker, one)?.name),
   )
+
   /** @type {{ vhost: string, name: string, type: string, messages: number }[]} */
   const all = await server.api('GET', 'queues')
   // A stream can't be purged, and in `/`, each of Kafka's topics is listed as one.
-  const own = all.filter((queue) => queue.vhost === vhost && queue.type !== 'stream')
+  const purgeable = all.filter((queue) => queue.vhost === vhost && queue.type !== 'stream')
   const delaying = waitingPlaces(
     system,
     wanted,
-    own.map(({ name }) => name),
+    purgeable.map(({ name }) => name),
   )
   const queues = [
-    ...own.filter(({ name }) => delaying.includes(name)),
-    ...own.filter(({ name }) => used.some((one) => isSamePlace(one, { kind: 'queue', name }))),
+    ...purgeable.filter(({ name }) => delaying.includes(name)),
+    ...purgeable.filter(({ name }) => used.some((one) => isSamePlace(one, { kind: 'queue', name }))),
   ].map((queue) => ({ ...queue, purge: () => server.api('DELETE', path`queues/${vhost}/${queue.name}/contents`) }))
   return broker === 'activemq' ? [...(await scheduledFor(used)), ...queues] : queues
 }
@@ -94,8 +95,8 @@ export async function groupsOf(system, wanted) {
 }
 
 /**
- * Call it only when the user has agreed to the queues and groups that exist. A group that still has members keeps its
- * offsets.
+ * Purges the services' queues, or moves their groups' offsets to the end. Call it only after the user has agreed to
+ * that for the existing queues and groups. A group that still has members keeps its offsets.
  * @param {Services} system without services
  * @param {Service[]} wanted
  * @param {AbortSignal} signal
@@ -103,12 +104,13 @@ export async function groupsOf(system, wanted) {
 export async function dropBacklog(system, wanted, signal) {
   for (const { purge } of await queuesOf(system, wanted)) await purge()
   if (system.broker !== 'kafka') return
+
   const until = performance.now() + LEAVE_MS
   for (const { groupId, topic } of readsOf(system, wanted)) {
     const partitions = await app.admin.fetchTopicOffsets(topic)
     if (partitions.every(({ high, low }) => high === low)) continue
     while (app.store.model.groups.get(groupId)?.members.length && performance.now() < until && !signal.aborted)
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS))
     signal.throwIfAborted()
     if (!app.store.model.groups.get(groupId)?.members.length) await app.admin.setOffsets({ groupId, topic, partitions })
   }

@@ -24,10 +24,10 @@ import { MESSAGES, estimateOf, planOf, withNewDelays } from './plan.js'
  * @property {string} killed a service's name, or ''
  */
 
-/** For the frame's start, and for all of it, in ms. A trial ends by itself before that. */
+/** The time limits for the frame's start and for all its trials, in ms. A trial ends by itself before the second. */
 const START_MS = 60_000
 const LIMIT_MS = 300_000
-/** A handler can work out new delays in every run. */
+/** The most restarts for a new pace. It needs a limit, because a handler may compute new delays in every run. */
 const RESTARTS_MAX = 3
 
 /**
@@ -48,7 +48,7 @@ async function mapIn(frame, signal) {
 }
 
 /**
- * Its messages would only wait.
+ * Throws if a service's handler has a syntax error, because its messages would only wait.
  * @param {string} name
  * @param {import('../../services/types.js').Status} [status]
  */
@@ -66,14 +66,16 @@ function refuseSyntaxError(name, status) {
 export async function compare(services, killed, { signal, progress }) {
   const { broker, vhost } = services
   const all = await present(broker, signal, undefined, { vhost })
-  // A setup also has services for the durable subscriptions of other clients.
+  // Drop the services that a setup has only for the durable subscriptions of other clients.
   for (const setup of all.activemq) setup.services = setup.services.filter(({ name }) => services.get(name))
   const system = systemOf(all)
+
   // The frame runs every handler that it is given, so this checks the very texts that go there.
-  const unseen = system.find(({ handler }) => needsConsent(handler))
-  if (unseen) throw new Error(t('runs.needsConsent', { name: unseen.name }))
+  const unapproved = system.find(({ handler }) => needsConsent(handler))
+  if (unapproved) throw new Error(t('runs.needsConsent', { name: unapproved.name }))
   for (const { name } of system) refuseSyntaxError(name, services.status(name))
   if (!system.some(isSource)) throw new Error(t('runs.needsSource'))
+
   const names = system.map(({ name }) => name)
   const delays = names.map((name) => services.status(name)?.delays ?? [])
   const victim = names.indexOf(killed)
@@ -145,6 +147,7 @@ async function runTrials({ parts, pace }, victim, signal, progress) {
   const options = { name: `compare-${randomHex(8)}`, storage: 'memory', embed: '1', demo: 'off' }
   frame.src = `${location.origin}${location.pathname}?${new URLSearchParams({ ...options, lang: document.documentElement.lang })}#/map`
   document.body.append(frame)
+
   const end = AbortSignal.any([signal, AbortSignal.timeout(LIMIT_MS)])
   /** @type {Promise<never>} */
   const ended = new Promise((_, reject) => end.addEventListener('abort', () => reject(new Error(t('runs.noCluster')))))
@@ -157,7 +160,7 @@ async function runTrials({ parts, pace }, victim, signal, progress) {
         progress(Math.min(...finished), delays)
       })
       for (const { name, status } of outcome.services) refuseSyntaxError(name, status)
-      // The frame's own objects would keep it in memory.
+      // Clone the outcome, because an object of the frame would keep the whole frame in memory.
       return { ...structuredClone(outcome), notes }
     })
     return Promise.all(rows)

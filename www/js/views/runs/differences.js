@@ -11,9 +11,9 @@ import { BROKER_NAMES } from '../../shell/broker.js'
 
 /**
  * @param {Row} row
- * @param {(service: Row['services'][number]) => unknown} isMeant
+ * @param {(service: Row['services'][number]) => unknown} isWanted
  */
-const namesIn = ({ services }, isMeant) => services.filter(isMeant).map(({ name }) => name)
+const namesIn = ({ services }, isWanted) => services.filter(isWanted).map(({ name }) => name)
 
 /** @type {Record<'deadLettered' | 'lost' | 'waiting' | 'unchecked' | 'repeated' | 'reordered', Reason>} */
 const REASONS = {
@@ -49,8 +49,8 @@ const REASONS = {
     )
     const delaying = namesIn(row, ({ status }) => status.delays.length)
     if (delaying.length && !retried.length && !shared.length) return { cause: 'delay', names: delaying }
-    const usual = row.broker === 'kafka' ? 'partitions' : 'other'
-    const cause = retried.length ? (shared.length ? 'both' : 'retry') : shared.length ? 'instances' : usual
+    const defaultCause = row.broker === 'kafka' ? 'partitions' : 'other'
+    const cause = retried.length ? (shared.length ? 'both' : 'retry') : shared.length ? 'instances' : defaultCause
     return { cause, names: [...new Set([...retried, ...shared])] }
   },
 }

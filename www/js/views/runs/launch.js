@@ -32,13 +32,14 @@ const NAMES_CHARS = 200
  * The services that presets and translations have made, as opposed to the user.
  * @type {Record<Broker, Service[]>}
  */
-const made = { kafka: [], rabbitmq: [], activemq: [] }
+const generated = { kafka: [], rabbitmq: [], activemq: [] }
 
 /**
  * @param {Service[]} services
  * @param {Partial<Service>} [ignored]
  */
-const printOf = (services, ignored) => JSON.stringify(services.map((one) => ({ ...one, running: true, ...ignored })))
+const fingerprintOf = (services, ignored) =>
+  JSON.stringify(services.map((one) => ({ ...one, running: true, ...ignored })))
 
 /** @param {Scenario} scenario */
 const servicesAt = (scenario) => servicesOf(scenario.broker, scenario.rabbitmq[0]?.vhost)
@@ -54,10 +55,11 @@ const namesOf = (all) => clipped([...new Set(all.map(({ name }) => name))].join(
  */
 export async function runOn(here, to, isWatched) {
   const starting = t('runs.starting')
-  const { scenario, notes, original, warnings } = await during(starting, (signal) => moveOf(here, to, signal))
+  const { scenario, notes, original, warnings } = await during(starting, (signal) => planMove(here, to, signal))
   const answer = await ask(to, warnings, ['go', 'anyway'])
   if (!answer) return
   if (answer === 'go') return show(await servicesAt(scenario))
+
   const services = await during(starting, (signal) => (original ? restart(original) : replace(scenario, signal)))
   if (runs.get(here.broker)?.services !== here) runs.clear()
   runs.set(here.broker, { notes: [], ...runs.get(here.broker), services: here })
@@ -67,31 +69,33 @@ export async function runOn(here, to, isWatched) {
 }
 
 /**
- * What a move would do.
+ * Plans the move of a system to another broker, and changes nothing.
  * @param {import('../../services/types.js').Services} here
  * @param {Broker} to
  * @param {AbortSignal} signal
  */
-async function moveOf(here, to, signal) {
+async function planMove(here, to, signal) {
   const all = await present(here.broker, signal)
-  // A setup also has services for the durable subscriptions of other clients.
+  // Drop the services that a setup has only for the durable subscriptions of other clients.
   for (const setup of all.activemq) {
     const real = await servicesOf('activemq')
     setup.services = setup.services.filter(({ name }) => real.get(name))
   }
   const source = { ...all, rabbitmq: all.rabbitmq.filter(({ vhost }) => vhost === here.vhost) }
   const { scenario, notes } = translate(source, to)
-  // A translation back would lose what only the first broker can express, so the original runs again.
+
+  // If this system is a translation of one on the target, run that original. Translating back would lose what only
+  // the target can express.
   const candidates = to === 'rabbitmq' ? all.rabbitmq.map((one) => ({ ...all, rabbitmq: [one] })) : [all]
-  const original = candidates.map((one) => ({ ...one, broker: to })).find((one) => isOrigin(one, source))
-  // The notes on places would name those of the translation.
-  const differs = original && printOf(systemOf(original)) !== printOf(systemOf(scenario))
-  const kept = differs ? notes.filter(({ kind }) => /Key$|^retry|^lost/.test(kind)) : notes
-  return { scenario, notes: kept, original, warnings: original ? [] : await warningsOf(scenario) }
+  const original = candidates.map((one) => ({ ...one, broker: to })).find((one) => translatesTo(one, source))
+  // If the original differs, drop the notes about places, which would name those of the unused translation.
+  const differs = original && fingerprintOf(systemOf(original)) !== fingerprintOf(systemOf(scenario))
+  const relevantNotes = differs ? notes.filter(({ kind }) => /Key$|^retry|^lost/.test(kind)) : notes
+  return { scenario, notes: relevantNotes, original, warnings: original ? [] : await warningsOf(scenario) }
 }
 
 /**
- * False if the user declines.
+ * Runs a preset instead of the present services. Returns false if the user declines.
  * @param {Scenario} scenario
  * @param {() => string} hint
  * @param {AbortSignal} signal
@@ -104,6 +108,7 @@ export async function runPreset(scenario, hint, signal) {
   if (filled.length) warnings.push(t('runs.empties', { names: namesOf(filled) }))
   const groups = await groupsOf(system, wanted)
   if (groups.length) warnings.push(t('runs.skips', { names: namesOf(groups) }))
+
   if (!(await ask(scenario.broker, warnings, ['anyway']))) return false
   const services = await replace(scenario, signal, { isClean: true })
   await stopAllBut(services)
@@ -130,9 +135,9 @@ function show({ broker, vhost }) {
  * @param {Scenario} candidate
  * @param {Scenario} source
  */
-function isOrigin(candidate, source) {
+function translatesTo(candidate, source) {
   try {
-    return printOf(systemOf(translate(candidate, source.broker).scenario)) === printOf(systemOf(source))
+    return fingerprintOf(systemOf(translate(candidate, source.broker).scenario)) === fingerprintOf(systemOf(source))
   } catch {
     // It exceeds a limit of the source's broker.
     return false
@@ -140,10 +145,10 @@ function isOrigin(candidate, source) {
 }
 
 /**
- * All services run, unless that would be a heavy load.
+ * A scenario's services, all set to run unless that would be a heavy load.
  * @param {Scenario} scenario
  */
-function started(scenario) {
+function servicesToStart(scenario) {
   const all = systemOf(scenario).map((one) => ({ ...one, running: true }))
   return isLight(all) ? all : systemOf(scenario)
 }
@@ -152,7 +157,7 @@ function started(scenario) {
 async function restart(scenario) {
   const services = await servicesAt(scenario)
   services.resetCounts()
-  await services.putAll(started(scenario))
+  await services.putAll(servicesToStart(scenario))
   return services
 }
 
@@ -163,12 +168,13 @@ async function restart(scenario) {
 async function replace(scenario, signal, { isClean = false } = {}) {
   const { broker } = scenario
   const services = await servicesAt(scenario)
-  // The places come first, so that a refusal leaves the old services.
+  // Declare the places first, so that the old services remain if the broker refuses one.
   const [rabbitmq, activemq] = [scenario.rabbitmq, scenario.activemq].map((all) =>
     all.map((one) => ({ ...one, services: [] })),
   )
   await putOn(read({ ...scenario, services: [], rabbitmq, activemq }).scenario, { signal })
-  made[broker].push(...systemOf(scenario))
+
+  generated[broker].push(...systemOf(scenario))
   signal.throwIfAborted()
   await Promise.all(services.list().map(({ name }) => services.remove(name)))
   if (isClean) await dropBacklog(services, systemOf(scenario), signal)
@@ -177,7 +183,7 @@ async function replace(scenario, signal, { isClean = false } = {}) {
 }
 
 /**
- * Says which of the user's services it would remove, and which of the user's places it would use.
+ * Warns of the user's services that a scenario would remove, and of the user's places that it would use.
  * @param {Scenario} scenario
  */
 async function warningsOf(scenario, isPreset = false) {
@@ -186,27 +192,31 @@ async function warningsOf(scenario, isPreset = false) {
   const wanted = systemOf(scenario)
   const { broker, vhost, registry } = system
   if (broker === 'activemq' && (await (await import('../../queues/first-visit.js')).isOnlyFirstSetup())) return []
+
   const demo = broker === 'kafka' ? SERVICES.map((one) => checkService(broker, one)) : []
   // An earlier translation may be the last copy of the user's system, unless this is its next version.
-  const earlier = made[broker].filter(({ name }) => wanted.some((one) => one.name === name))
+  const earlier = generated[broker].filter(({ name }) => wanted.some((one) => one.name === name))
   const stock = [...earlier, ...demo, ...systemsOf(broker).flatMap(({ scenario }) => systemOf(scenario))]
-  const prints = new Set([...stock, ...wanted].map((one) => printOf([one], { instances: 1 })))
-  const own = system.list().filter((one) => !prints.has(printOf([one], { instances: 1 })))
-  const [needed, known] = [wanted, [...made[broker], ...system.list().filter((one) => !own.includes(one))]].map((all) =>
-    all.flatMap((one) => placesOf(broker, one)),
+  const fingerprints = new Set([...stock, ...wanted].map((one) => fingerprintOf([one], { instances: 1 })))
+  const userServices = system.list().filter((one) => !fingerprints.has(fingerprintOf([one], { instances: 1 })))
+
+  const [needed, generatedPlaces] = [
+    wanted,
+    [...generated[broker], ...system.list().filter((one) => !userServices.includes(one))],
+  ].map((all) => all.flatMap((one) => placesOf(broker, one)))
+  const userPlaces = (await registry.places(vhost)).filter(
+    (place) => needed.some((one) => isSamePlace(one, place)) && !generatedPlaces.some((one) => isSamePlace(one, place)),
   )
-  const taken = (await registry.places(vhost)).filter(
-    (place) => needed.some((one) => isSamePlace(one, place)) && !known.some((one) => isSamePlace(one, place)),
-  )
-  const names = namesOf(taken)
+
+  const names = namesOf(userPlaces)
   return [
-    own.length ? t('runs.removes', { names: namesOf(own) }) : '',
-    taken.length ? (isPreset ? t('runs.writes', { names }) : t('runs.uses', { names })) : '',
+    userServices.length ? t('runs.removes', { names: namesOf(userServices) }) : '',
+    userPlaces.length ? (isPreset ? t('runs.writes', { names }) : t('runs.uses', { names })) : '',
   ].filter(Boolean)
 }
 
 /**
- * Asks only if there is a warning. Resolves with nothing if the user cancels.
+ * Asks the user, but only if there is a warning. Resolves with undefined if the user cancels.
  * @param {Broker} to
  * @param {string[]} warnings
  * @param {('go' | 'anyway')[]} answers

@@ -29,8 +29,8 @@ function labelOf(runs) {
 }
 
 /**
- * The runs without the crash get rows of their own, below the others.
- * A broker that agrees with them all has no row, which would make it look safe.
+ * The rows of one example. The runs without the crash get rows of their own, below the others. A broker that agrees
+ * with all of them gets no row, because a row would make it look safe.
  * @param {Example['values']} values
  */
 const rowsOf = (values) =>

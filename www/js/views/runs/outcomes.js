@@ -18,7 +18,7 @@ import { groupBy } from '../picture/queues/layout.js'
  *   `state`. It counts keys, or the messages that only some runs have sent
  */
 
-/** A number so near to the present is taken for a time, in ms. */
+/** A number this near to the present is taken for a time, in ms. */
 const NEAR_MS = 2 * 86_400_000
 const TIME = /(?<!\d)\d{13}(?!\d)|\d{4}-\d\d-\d\dT[\d:.]+Z/g
 
@@ -35,14 +35,14 @@ function comparable(text, { series, endedAt }, names) {
 }
 
 /**
- * The order in which a handler has set an object's fields says nothing.
+ * Sorts the fields of the objects in a JSON text, because the order in which a handler has set them is irrelevant.
  * @param {string} json
- * @param {(text: string) => string} plain
+ * @param {(text: string) => string} normalize
  */
-const sorted = (json, plain) =>
+const withSortedFields = (json, normalize) =>
   JSON.stringify(JSON.parse(json), (_, value) =>
     value?.constructor === Object
-      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (plain(a) < plain(b) ? -1 : 1)))
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (normalize(a) < normalize(b) ? -1 : 1)))
       : value,
   )
 
@@ -50,21 +50,21 @@ const sorted = (json, plain) =>
  * The values in a service's state, or how often it has sent each text to an output.
  * @param {Result} result
  * @param {string | null} output
- * @param {(text: string) => string} plain
+ * @param {(text: string) => string} normalize
  * @returns {Map<string, string | number>}
  */
-function valuesOf({ state, sent }, output, plain) {
+function valuesOf({ state, sent }, output, normalize) {
   if (output !== null) {
-    const texts = sent.flatMap(([to, text]) => (to === output ? plain(text) : []))
+    const texts = sent.flatMap(([to, text]) => (to === output ? normalize(text) : []))
     return new Map([...groupBy(texts, (text) => text)].map(([text, all]) => [text, all.length]))
   }
   // Keys that differ only in an id or a time become one.
-  const rows = groupBy(state, ({ key }) => plain(key))
+  const rows = groupBy(state, ({ key }) => normalize(key))
   return new Map(
     [...rows].map(([key, all]) => [
       key,
       all
-        .map(({ json }) => plain(sorted(json, plain)))
+        .map(({ json }) => normalize(withSortedFields(json, normalize)))
         .sort()
         .join(', '),
     ]),
@@ -72,13 +72,14 @@ function valuesOf({ state, sent }, output, plain) {
 }
 
 /**
- * False if a run has ended before all of its messages were sent and had a fate.
+ * False if a run has ended before all of its messages were sent and had an outcome.
  * @type {(runs: { counts: Balance }[], messages: number) => boolean}
  */
 export const areFinal = (runs, messages) => runs.every(({ counts }) => counts.sent >= messages && !counts.waiting)
 
 /**
- * A run without the crash that has not finished would differ in all that it had yet to do, and no table shows why.
+ * Chooses the runs to compare. It leaves out an unfinished baseline, which would differ in all that it had yet to do,
+ * while no table shows why.
  * @template {{ broker: Broker, counts: Balance }} Trial
  * @param {Trial[]} shown
  * @param {Trial[]} baseline
@@ -99,9 +100,9 @@ export function runsToCompare(shown, baseline, messages) {
  */
 function examplesOf(all, runs) {
   const examples = runs.flatMap(({ broker }) => {
-    const isOwn = (/** @type {Run} */ run) => run.broker === broker
-    const changed = all.find(({ values }) => values.filter((one) => one.runs.some(isOwn)).length > 1)
-    return changed ?? all.find(({ values }) => values.some((one) => one.runs.every(isOwn))) ?? []
+    const isOnBroker = (/** @type {Run} */ run) => run.broker === broker
+    const changed = all.find(({ values }) => values.filter((one) => one.runs.some(isOnBroker)).length > 1)
+    return changed ?? all.find(({ values }) => values.some((one) => one.runs.every(isOnBroker))) ?? []
   })
   return [...new Set(examples)]
 }
@@ -116,7 +117,7 @@ function spreadOf({ values }) {
 }
 
 /**
- * The outputs come first, because they say more to a reader than a handler's own notes.
+ * The differences between the runs. Those of outputs come first, as they tell a reader more than a handler's state.
  * @param {string[]} names of the services
  * @param {Run[]} runs
  * @returns {Difference[]}

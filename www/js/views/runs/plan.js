@@ -12,16 +12,16 @@ import { translate } from '../../setups/translate.js'
  */
 
 export const MESSAGES = 100
-/** The counts are final after so long without a waiting message, in ms. */
+/** The counts are final after this long without a waiting message, in ms. */
 export const SETTLED_MS = 1500
 export const TRIAL_MAX_MS = 180_000
-/** What a frame needs to start its cluster and its services, roughly. In ms. */
+/** Roughly the time that an iframe needs to start its cluster and its services, in ms. */
 const START_MS = 5000
-/** A slow system is sped up, until no service needs longer for its messages. In ms. */
+/** A slow system is sped up until no service needs longer than this for its messages, in ms. */
 const WANTED_MS = 10_000
-/** A shorter deadline is missed merely because the page is busy. */
+/** Delays are not shortened below this, in ms, because a busy page alone would miss a shorter deadline. */
 const DELAY_MIN_MS = 5000
-/** To keep to that, a run may take so long. A trial would not wait much longer. */
+/** The longest that a run may take to keep `DELAY_MIN_MS`, in ms. A trial would not wait much longer. */
 const LONGEST_MS = 120_000
 const RATE_MAX = 1000
 
@@ -29,7 +29,7 @@ const RATE_MAX = 1000
 export const sessionOf = ({ options }) => ('sessionTimeout' in options ? options.sessionTimeout : 0)
 
 /**
- * The time that the slowest service needs for all messages, and then the longest delay. In ms.
+ * The time that the slowest service needs for all messages, plus the longest delay, in ms.
  * @param {Service[]} services
  * @param {Delays} delays
  */
@@ -44,13 +44,13 @@ function runTimeOf(services, delays) {
 }
 
 /**
- * By how much all times are shortened.
+ * The factor by which all times are shortened.
  * @param {Scenario} scenario
  * @param {Delays} delays
  */
 function paceOf(scenario, delays) {
   const services = systemOf(scenario)
-  // The broker's own timers would not keep up.
+  // A system with a TTL or another timer of the broker keeps its pace, because those timers can't be sped up.
   const hasTimers =
     /message-ttl|expires"/.test(JSON.stringify(scenario.rabbitmq.map(({ definitions }) => definitions))) ||
     services.some(({ options }) => 'delayMs' in options && options.delayMs)
@@ -61,18 +61,18 @@ function paceOf(scenario, delays) {
 }
 
 /**
- * Null if the trial has seen no delay that is not known.
+ * Adds the delays that a trial has seen to the known ones. Returns null if none is new.
  * @type {(known: Delays, seen: Delays) => Delays | null}
  */
 export function withNewDelays(known, seen) {
-  const added = known.map((own, at) =>
-    seen[at].filter(({ output, ms }) => !own.some((one) => one.output === output && one.ms === ms)),
+  const added = known.map((ofService, at) =>
+    seen[at].filter(({ output, ms }) => !ofService.some((one) => one.output === output && one.ms === ms)),
   )
-  return added.flat().length ? known.map((own, at) => [...own, ...added[at]]) : null
+  return added.flat().length ? known.map((ofService, at) => [...ofService, ...added[at]]) : null
 }
 
 /**
- * The sources share the messages, and wait for their start.
+ * Speeds the services up by `pace`. The sources divide the messages among them, and are left stopped.
  * @param {Service[]} services
  * @param {number} pace
  */
@@ -96,7 +96,7 @@ function paced(services, pace) {
 }
 
 /**
- * Without the waiting queues of handlers' delays, which make their own at the comparison's pace.
+ * Removes the queues in which handlers' delayed messages wait. The handlers make new ones at the comparison's pace.
  * @param {Scenario} scenario
  * @returns {Scenario}
  */
@@ -149,21 +149,21 @@ export function planOf(given, brokers, delays) {
   const used = scenario.services.flatMap((one) => [...one.inputs, ...one.outputs, deadLettersOf('kafka', one)])
   const topics = scenario.topics.filter(({ topic }) => used.some((place) => place?.name === topic))
   const parts = brokers.map((broker) => {
-    const { scenario: own, notes } = translate({ ...scenario, topics, shown: '', links: [], down: [] }, broker)
-    const services = paced(systemOf(own), pace)
+    const { scenario: translated, notes } = translate({ ...scenario, topics, shown: '', links: [], down: [] }, broker)
+    const services = paced(systemOf(translated), pace)
     const setups = {
-      kafka: { services, topics: [...own.topics, ...delayTopicsOf(services, delays, pace)].map(unreplicated) },
-      // ActiveMQ has the queues of `/`.
-      rabbitmq: { rabbitmq: [{ ...own.rabbitmq[0], vhost: 'compare', services }] },
-      activemq: { activemq: [{ ...own.activemq[0], services }] },
+      kafka: { services, topics: [...translated.topics, ...delayTopicsOf(services, delays, pace)].map(unreplicated) },
+      // Use a virtual host of its own, because ActiveMQ's queues are in `/`.
+      rabbitmq: { rabbitmq: [{ ...translated.rabbitmq[0], vhost: 'compare', services }] },
+      activemq: { activemq: [{ ...translated.activemq[0], services }] },
     }
-    return { scenario: read({ ...own, ...setups[broker] }).scenario, notes }
+    return { scenario: read({ ...translated, ...setups[broker] }).scenario, notes }
   })
   return { pace, parts, runMs: runTimeOf(systemOf(scenario), delays) / pace }
 }
 
 /**
- * How long a comparison takes on an idle computer, rounded up to what can be said in a few words. In ms.
+ * How long a comparison takes on an idle computer, in ms, rounded up to a figure that is easy to say.
  * @param {ReturnType<typeof planOf>} plan
  * @param {number} victim the index of the service to kill, or -1
  * @param {boolean} hasBaseline

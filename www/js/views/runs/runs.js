@@ -24,8 +24,8 @@ useStyles('./runs.css', import.meta.url)
  * @property {import('../../services/types.js').Balance | null} counts
  */
 
-const FATES = /** @type {const} */ (['completed', 'deadLettered', 'lost', 'waiting', 'unchecked'])
-const COLUMNS = /** @type {const} */ (['sent', ...FATES, 'repeated', 'reordered'])
+const OUTCOMES = /** @type {const} */ (['completed', 'deadLettered', 'lost', 'waiting', 'unchecked'])
+const COLUMNS = /** @type {const} */ (['sent', ...OUTCOMES, 'repeated', 'reordered'])
 /** The other columns appear once they have something to count. */
 const ALWAYS_SHOWN = ['sent', 'completed', 'waiting']
 /** On a phone, more columns than these turn into rows. */
@@ -33,7 +33,7 @@ const FEW_COLUMNS = 4
 const NAMES_CHARS = 200
 
 /** @param {Services} services */
-const printOf = (services) =>
+const fingerprintOf = (services) =>
   JSON.stringify([services.vhost, services.list().map((one) => ({ ...one, running: true }))])
 
 /** The panel with a system's balance and the comparison of the brokers. */
@@ -43,10 +43,10 @@ class Runs extends View {
   #job = new Job(this)
 
   /**
-   * It is shown while the system is the same.
+   * The last comparison. It is shown only while the system still has the fingerprint `print`.
    * @type {(import('./compare.js').Comparison & { print: string }) | null}
    */
-  #compared = null
+  #comparison = null
 
   constructor() {
     super()
@@ -62,7 +62,7 @@ class Runs extends View {
     this.own(() => this.#job.dismiss())
   }
 
-  /** Nothing if the latest runs are those of another system. */
+  /** The latest run on this broker, or undefined if it is of another system. */
   get #run() {
     const run = runs.get(this.broker)
     return run?.services === this.services ? run : undefined
@@ -88,7 +88,7 @@ class Runs extends View {
     return html`<section aria-label=${t('runs.title')}>
         <div data-balance>${table([{ broker, counts }])}</div>
         ${canCompare ? this.#form(services) : ''} ${this.#job.view('run')}
-        ${this.#compared?.print === printOf(services) ? comparison(this.#compared) : ''}
+        ${this.#comparison?.print === fingerprintOf(services) ? comparison(this.#comparison) : ''}
       </section>
       ${
         run?.notes.length
@@ -107,10 +107,10 @@ class Runs extends View {
     const submit = (/** @type {SubmitEvent & { target: HTMLFormElement }} */ event) => {
       event.preventDefault()
       const killed = event.target.killed.value
-      const print = printOf(services)
+      const print = fingerprintOf(services)
       this.#job.run(t('runs.comparing'), async (tools) => {
-        this.#compared = null
-        this.#compared = { ...(await (await import('./compare.js')).compare(services, killed, tools)), print }
+        this.#comparison = null
+        this.#comparison = { ...(await (await import('./compare.js')).compare(services, killed, tools)), print }
       })
     }
     const names = services.list().flatMap((one) => (isSource(one) ? [] : one.name))
@@ -126,15 +126,15 @@ class Runs extends View {
 customElements.define('tabmq-runs', Runs)
 
 /**
- * Sent is the sum of the fates.
+ * The table of message counts. The column `sent` is the sum of the `OUTCOMES`.
  * @param {Row[]} rows
  */
 function table(rows) {
   const columns = COLUMNS.filter((name) => ALWAYS_SHOWN.includes(name) || rows.some(({ counts }) => counts?.[name]))
-  const firstBeside = columns.find((name) => name === 'repeated' || name === 'reordered')
-  // Lines set the fates apart.
+  const firstAfterOutcomes = columns.find((name) => name === 'repeated' || name === 'reordered')
+  // A line on each side sets the outcomes apart from the other columns.
   const classOf = (/** @type {string} */ name) =>
-    name === FATES[0] || name === firstBeside ? 'number apart' : 'number'
+    name === OUTCOMES[0] || name === firstAfterOutcomes ? 'number apart' : 'number'
   /** @param {Row} row */
   const cells = ({ counts }) =>
     columns.map(
@@ -166,7 +166,7 @@ function table(rows) {
 function comparison(compared) {
   const { rows, outcomes, pace, killed } = compared
   const omissions = rows.flatMap(({ broker, notes, services, counts }) => {
-    // A handler may fail for want of a routing key even if nothing is routed by one.
+    // A missing routing key can make a handler fail even if nothing is routed by one, so then its note is shown too.
     const hasFailed = services.some(({ handler, status }) => handler && status.counts.failed)
     const failsMore = hasFailed && rows.some((other) => other.counts.completed > counts.completed)
     return notes

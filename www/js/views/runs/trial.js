@@ -21,15 +21,15 @@ import { MESSAGES, SETTLED_MS, TRIAL_MAX_MS, sessionOf } from './plan.js'
  */
 
 const SEED = 1
-const LOOK_MS = 20
-/** A trial ends when nothing has happened for so long beyond the system's own waits, in ms. */
+const POLL_MS = 20
+/** A trial ends when nothing has happened for this long beyond the system's own waits, in ms. */
 const STALLED_MS = 10_000
 const JOIN_MS = 15_000
 
-const pause = () => new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+const pause = () => new Promise((resolve) => setTimeout(resolve, POLL_MS))
 
 /**
- * A consumer that joins late would cause a rebalance, or miss the first records.
+ * True once all consumers have joined their groups. A late one would cause a rebalance, or miss the first records.
  * @param {Service[]} services
  */
 function haveJoined(services) {
@@ -44,7 +44,7 @@ function haveJoined(services) {
   })
 }
 
-/** Has the victim stand still between its work and the ack, at the message in the middle. */
+/** Makes the victim pause between its work and its ack at the middle message, so that it can be killed there. */
 class Kill {
   #number
   isDue = false
@@ -124,15 +124,17 @@ export async function trial(file, { victim, pace }, progress) {
   allowHandlers(services)
   await (built = built.then(() => putOn(scenario, { signal: new AbortController().signal })))
   const system = await servicesOf(scenario.broker, scenario.rabbitmq[0]?.vhost)
-  const joinedBy = performance.now() + JOIN_MS
-  while (scenario.broker === 'kafka' && !haveJoined(services) && performance.now() < joinedBy) await pause()
+
+  const joinDeadline = performance.now() + JOIN_MS
+  while (scenario.broker === 'kafka' && !haveJoined(services) && performance.now() < joinDeadline) await pause()
+
   const kill = new Kill(services[victim], services.filter(isSource).length)
   const results = record(system, services, pace, kill)
   await Promise.all(services.filter((one) => isSource(one) && one.count).map(({ name }) => system.start(name)))
 
   const waits = services.map((one) => (isSource(one) ? 1000 / one.rate : one.workMs + one.retry.delayMs))
   const began = performance.now()
-  let seen = ''
+  let lastFingerprint = ''
   let changedAt = began
   /** Kafka repeats records only once the session of a killed member has timed out. */
   let recoveredAt = began
@@ -140,6 +142,7 @@ export async function trial(file, { victim, pace }, progress) {
     const outcome = outcomeOf(system)
     if (outcome.services.some(({ status }) => status.handlerError?.kind === 'syntax'))
       return { ...outcome, ...results(), wasKilled: kill.isDone }
+
     const { sent, waiting } = outcome.counts
     const now = performance.now()
     const figures = outcome.services.map(({ status }) => status.counts)
@@ -149,13 +152,17 @@ export async function trial(file, { victim, pace }, progress) {
       await system.start(kill.victim.name)
       recoveredAt = now + sessionOf(kill.victim) + SETTLED_MS
     }
-    const print = JSON.stringify([outcome.counts, figures])
-    const used = services.map(({ name }) => outcome.services.find((one) => one.name === name)?.status.delays ?? [])
-    if (print !== seen) progress(sent - waiting, used)
-    if (print !== seen) [seen, changedAt] = [print, now]
+
+    const fingerprint = JSON.stringify([outcome.counts, figures])
+    const usedDelays = services.map(
+      ({ name }) => outcome.services.find((one) => one.name === name)?.status.delays ?? [],
+    )
+    if (fingerprint !== lastFingerprint) progress(sent - waiting, usedDelays)
+    if (fingerprint !== lastFingerprint) [lastFingerprint, changedAt] = [fingerprint, now]
+
     const quietMs = now - Math.max(changedAt, recoveredAt)
     const isDone = sent >= MESSAGES && !waiting
-    const delays = used.flat().map(({ ms }) => ms / pace)
+    const delays = usedDelays.flat().map(({ ms }) => ms / pace)
     const patienceMs = isDone ? SETTLED_MS : STALLED_MS + Math.max(...waits, ...delays)
     if (quietMs > patienceMs || now - began > TRIAL_MAX_MS) return { ...outcome, ...results(), wasKilled: kill.isDone }
   }

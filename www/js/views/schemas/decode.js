@@ -30,11 +30,11 @@ await addTexts('schemas')
  */
 
 const LONG_BYTES = 8
-/** The registry's content when a schema was first missing, or ''. */
+/** The registry's content at the time when a schema was first found missing, or '' if none was. */
 let missedAt = ''
 let isWatching = false
 
-/** Decodes everything again when a missing schema may have come, or ids may have another meaning. */
+/** Has everything decoded again when a missing schema may have been registered, or ids may mean other schemas. */
 function watchRegistry() {
   isWatching = true
   let before = registryState().log
@@ -71,7 +71,8 @@ export function partOf(topic, record, part) {
 }
 
 /**
- * A 64-bit number begins with a zero too, and so does one in 256 hashes.
+ * True if the bytes surely begin with a schema id. A zero as the magic byte is not enough: a 64-bit number usually
+ * begins with one too, and so does one hash in 256.
  * @param {Stored} stored
  */
 const surelyHasId = ({ bytes, header }) => Boolean(header) || (bytes?.length !== LONG_BYTES && bytes?.[1] === 0)
@@ -92,7 +93,7 @@ export const mayBeEncoded = (stored) =>
   stored.bytes !== null && !stored.hasNoSchema && (mayHaveId(stored) || Boolean(fileOf(stored.scopes)))
 
 /**
- * Undefined if there is no such schema.
+ * Loads a schema from the registry. Returns undefined if there is no such schema.
  * @param {import('../../../sdk/registry/types.js').SchemaRef} ref
  * @param {Stored} stored
  */
@@ -104,7 +105,7 @@ async function lookUp(ref, stored) {
     const codec = await openCodec()
     const known = codec.cached(ref)
     if (isDown && !(known && 'type' in known)) throw new Error(t('schemas.noLeader'))
-    // A number may fit a schema by chance, so its topic or queue must have a subject.
+    // A plain number may look like a schema id by chance, so require that its topic or queue has a subject.
     const names = surelyHasId(stored) ? null : await subjects()
     if (names && !stored.scopes.some(({ name, part }) => names.has(`${name}-${part === 'key' ? part : 'value'}`)))
       return undefined
@@ -118,7 +119,7 @@ async function lookUp(ref, stored) {
 }
 
 /**
- * Never rejects.
+ * Decodes a key or a value. It never rejects: a failure is a state of the result.
  * @param {Stored} stored
  * @returns {Promise<Decoded>}
  */
@@ -126,30 +127,38 @@ export async function decode(stored) {
   const { bytes, header, scopes, size = 0 } = stored
   if (!bytes) return { state: 'plain' }
   const file = fileOf(scopes)
+
   try {
     const codec = await openCodec()
     const ref = mayHaveId(stored) ? codec.refOf(bytes, header) : null
-    const named = !ref ? undefined : 'id' in ref ? ref.id : ref.guid
-    const id = surelyHasId(stored) ? named : undefined
+    const apparentId = !ref ? undefined : 'id' in ref ? ref.id : ref.guid
+    const id = surelyHasId(stored) ? apparentId : undefined
     if (size > bytes.length) return { state: id || file ? 'cut' : 'plain', id }
+
     const schema = ref && (await lookUp(ref, stored))
-    const ways = [
-      ...(schema ? [{ schema, id: named, file: undefined }] : []),
-      ...(file && ref ? [{ schema: file.schema, id: named, file }] : []),
+    const attempts = [
+      ...(schema ? [{ schema, id: apparentId, file: undefined }] : []),
+      ...(file && ref ? [{ schema: file.schema, id: apparentId, file }] : []),
       ...(file ? [{ schema: file.schema, id: undefined, file }] : []),
     ]
+
     /** @type {Decoded | undefined} */
-    let misfit
-    for (const way of ways) {
+    let mismatch
+    for (const attempt of attempts) {
       try {
-        const json = way.schema.decode(bytes, { header, message: way.file?.message, framed: way.id !== undefined })
-        const message = way.id === undefined ? way.file?.message : way.schema.messageOf(bytes, { header })
-        return { ...way, state: 'decoded', json, message }
+        const json = attempt.schema.decode(bytes, {
+          header,
+          message: attempt.file?.message,
+          framed: attempt.id !== undefined,
+        })
+        const message = attempt.id === undefined ? attempt.file?.message : attempt.schema.messageOf(bytes, { header })
+        return { ...attempt, state: 'decoded', json, message }
       } catch (error) {
-        if (way.id === id) misfit ??= { ...way, state: 'misfit', reason: error.message }
+        if (attempt.id === id) mismatch ??= { ...attempt, state: 'misfit', reason: error.message }
       }
     }
-    if (misfit) return misfit
+    if (mismatch) return mismatch
+
     const json = id || bytes.length !== LONG_BYTES ? codec.readable(bytes, header) : undefined
     return { state: id ? 'unknown' : 'plain', id, json }
   } catch (error) {
@@ -186,7 +195,8 @@ export const partsOf = (topic, row) =>
   row.batch.control ? {} : { key: partOf(topic, row, 'key'), value: partOf(topic, row, 'value') }
 
 /**
- * What a search sees. Throws instead of letting it miss a message.
+ * The row as a search sees it, decoded and decompressed. Throws if a schema is unavailable, since the search could
+ * otherwise miss the message.
  * @param {Row} row
  * @param {DecodedParts} decoded
  * @returns {Row}

@@ -23,7 +23,7 @@ import { SAMPLES, isSample } from './samples.js'
 const REFERENCES_EXAMPLE = '[{"name": "money.proto", "subject": "money", "version": 1}]'
 
 /**
- * Undefined if the text is no list in JSON. The registry checks the rest.
+ * Parses the references. Returns undefined unless the text is a JSON list; the registry checks the rest.
  * @param {string} text
  * @returns {object[] | undefined}
  */
@@ -41,7 +41,7 @@ class SchemaEditor extends View {
   static properties = { base: { attribute: false }, level: {} }
 
   /**
-   * The registry's objections, while the form and the level are as they were.
+   * The result of the compatibility check. It is shown while the form and the level are as they were for it (`of`).
    * @type {{ of: string, messages: string[] | null } | null}
    */
   #verdict = null
@@ -66,7 +66,7 @@ class SchemaEditor extends View {
     this.level = ''
   }
 
-  get #checked() {
+  get #fingerprint() {
     return JSON.stringify([this.#form.values, this.level])
   }
 
@@ -91,13 +91,20 @@ class SchemaEditor extends View {
       event,
       async (/** @type {Record<string, string>} */ { subject: typed, references, ...draft }, signal) => {
         const subject = this.base?.subject ?? typed.trim()
-        const of = this.#checked
+        const fingerprint = this.#fingerprint
         const path = versionsPath(subject)
         const body = { ...draft, references: referencesIn(references) }
         this.#verdict = null
+
         try {
-          const { is_compatible: fits, messages = [] } = await ask('POST', `/compatibility${path}?verbose=true`, body)
-          if (!fits || !registers) return void (this.#verdict = { of, messages: fits ? null : messages })
+          const { is_compatible: isCompatible, messages = [] } = await ask(
+            'POST',
+            `/compatibility${path}?verbose=true`,
+            body,
+          )
+          if (!isCompatible || !registers)
+            return void (this.#verdict = { of: fingerprint, messages: isCompatible ? null : messages })
+
           signal.throwIfAborted()
           const { warnings = [] } = await ask('POST', path, body)
           for (const warning of warnings) toast(warning, 'bad')
@@ -114,7 +121,7 @@ class SchemaEditor extends View {
   }
 
   /** @param {File} file */
-  async #take(file) {
+  async #loadFile(file) {
     try {
       const [{ name, text }] = await readFiles([file])
       if (!this.base)
@@ -130,10 +137,10 @@ class SchemaEditor extends View {
 
   #newSubject() {
     const form = this.#form
-    const follow = () =>
+    const switchSample = () =>
       Object.keys(TYPES).some((type) => isSample(type, form.values.schema)) &&
       form.set('schema', SAMPLES[form.values.schemaType](''))
-    return html`<div class="row" @change=${follow}>
+    return html`<div class="row" @change=${switchSample}>
         ${field(form, 'subject', { label: t('schemas.subject'), width: 24, list: app.store.userTopics().map((topic) => `${topic}-value`) })}
         ${field(form, 'schemaType', { label: t('schemas.format'), type: 'select', options: Object.entries(TYPES).map(([value, label]) => ({ value, label })) })}
       </div>
@@ -141,7 +148,7 @@ class SchemaEditor extends View {
   }
 
   /** @param {Draft} base */
-  #changes({ schemaType, schema }) {
+  #sampleChangeButtons({ schemaType, schema }) {
     if (!isSample(schemaType, schema)) return ''
     const button = (/** @type {import('./samples.js').Change} */ change) => {
       const apply = (/** @type {Event} */ event) => {
@@ -160,7 +167,7 @@ class SchemaEditor extends View {
 
   render() {
     const form = this.#form
-    const verdict = this.#verdict?.of === this.#checked && this.#verdict
+    const verdict = this.#verdict?.of === this.#fingerprint && this.#verdict
     const canWrite = app.source.can('writeSchemas')
     return html`<form
       novalidate
@@ -168,7 +175,7 @@ class SchemaEditor extends View {
       spellcheck="false"
       @submit=${(/** @type {Event} */ event) => this.#submit(event, canWrite)}
     >
-      ${this.base ? this.#changes(this.base) : this.#newSubject()}
+      ${this.base ? this.#sampleChangeButtons(this.base) : this.#newSubject()}
       ${field(form, 'schema', { label: t(this.base ? 'schemas.newVersion' : 'schemas.schema'), type: 'textarea', mono: true })}
       ${field(form, 'references', { label: t('schemas.referencesLabel'), hint: t('schemas.referencesHint'), placeholder: REFERENCES_EXAMPLE, width: 64, mono: true })}
       <div role="status" data-verdict>
@@ -184,7 +191,7 @@ class SchemaEditor extends View {
           ${t('dialog.cancel')}
         </button>
       </div>
-      ${dropZone({ label: t('schemas.dropOne'), accept: ACCEPTED, disabled: false, take: (file) => this.#take(file) })}
+      ${dropZone({ label: t('schemas.dropOne'), accept: ACCEPTED, disabled: false, take: (file) => this.#loadFile(file) })}
     </form>`
   }
 }

@@ -10,7 +10,7 @@ await addTexts('schemas')
 
 /** @typedef {import('../../kit/field.js').Form} Form */
 
-/** The choices besides `SUBJECT` and a name. `OWN` is the schema of the message that is being edited. */
+/** The choices other than a subject, which is `SUBJECT` and its name. `OWN` is the edited message's own schema. */
 const NONE = ''
 const OWN = 'own'
 const FILE = 'file'
@@ -20,7 +20,7 @@ const SUBJECT = 'subject:'
 export class Encoder {
   #name
   #stored
-  #own
+  #original
   #choice = NONE
   /** @type {import('../../../sdk/registry/types.js').Schema | undefined} */
   #schema
@@ -30,17 +30,17 @@ export class Encoder {
   #subjects = []
 
   /**
-   * What the choices were made from.
+   * The registry's content and the schema file from which the choices were made.
    * @type {{ content?: string, file?: object }}
    */
-  #seen = {}
+  #choiceSources = {}
 
   #failure = ''
   /** The field's text as long as the user has not changed it. */
   untouched = ''
 
   /**
-   * The subjects to choose unasked. With any, a file is chosen too.
+   * The subjects to choose automatically. Unless it is empty, a schema file is also chosen automatically.
    * @type {string[]}
    */
   preferred = []
@@ -62,11 +62,11 @@ export class Encoder {
   constructor(name, stored, decoded) {
     this.#name = name
     this.#stored = stored
-    this.#own = decoded?.state === 'decoded' ? decoded : undefined
-    if (!this.#own) return
+    this.#original = decoded?.state === 'decoded' ? decoded : undefined
+    if (!this.#original) return
     this.#choice = OWN
-    this.#schema = this.#own.schema
-    this.untouched = this.#layOut(this.#own.json ?? '')
+    this.#schema = this.#original.schema
+    this.untouched = this.#layOut(this.#original.json ?? '')
   }
 
   get isOn() {
@@ -79,7 +79,7 @@ export class Encoder {
   }
 
   /**
-   * A key's field has one line.
+   * Formats JSON for the field: on one line for a key, and indented otherwise.
    * @param {string} json
    */
   #layOut(json) {
@@ -87,28 +87,28 @@ export class Encoder {
   }
 
   /**
-   * Throws what is wrong.
+   * Encodes the field's JSON. Throws an error with a message for the user if it can't.
    * @param {string} text
    */
   encode(text) {
     const schema = this.#schema
     if (!schema) throw new Error(this.#failure || t('schemas.loading'))
     const { bytes, header } = this.#stored
-    const own = this.#choice === OWN && this.#own
-    if (own && bytes && text === this.#layOut(own.json ?? '')) return bytes
+    const original = this.#choice === OWN && this.#original
+    if (original && bytes && text === this.#layOut(original.json ?? '')) return bytes
     try {
-      if (!own) return schema.encode(text, { message: this.#message })
-      return schema.encode(text, { message: own.message, id: header || !own.id ? null : Number(own.id) })
+      if (!original) return schema.encode(text, { message: this.#message })
+      return schema.encode(text, { message: original.message, id: header || !original.id ? null : Number(original.id) })
     } catch (error) {
       throw new Error(t('schemas.wrongJson', { reason: error.message }), { cause: error })
     }
   }
 
   /**
-   * What its JSON Schema says against a text, which is sent all the same.
+   * A warning if the text violates its JSON Schema or can't be fully checked. The text is sent all the same.
    * @param {string} text
    */
-  #objection(text) {
+  #validationWarning(text) {
     try {
       const { problem, unchecked = [] } = this.#schema?.check(text) ?? {}
       if (problem) return t('schemas.breaksJson', { reason: problem })
@@ -120,14 +120,15 @@ export class Encoder {
   }
 
   /**
+   * Puts an example of the chosen schema into the field.
    * @param {Form} form
-   * @param {boolean} [isAsked] false: what the user has typed stays
+   * @param {boolean} [isAsked] true if the user asked for it, in which case it also replaces typed text
    */
-  #fill(form, isAsked = false) {
+  #fillExample(form, isAsked = false) {
     const text = form.values[this.#name]
-    const mayReplace = isAsked || !text || (text === this.untouched && !this.#own)
+    const mayReplace = isAsked || !text || (text === this.untouched && !this.#original)
     if (!this.#schema || !mayReplace) return form.set(this.#name, text)
-    const example = this.#schema.example(this.#choice === OWN ? this.#own?.message : this.#message)
+    const example = this.#schema.example(this.#choice === OWN ? this.#original?.message : this.#message)
     form.set(this.#name, (this.untouched = this.#layOut(example)))
   }
 
@@ -141,8 +142,9 @@ export class Encoder {
     if (choice !== this.#choice || file) {
       this.#choice = choice
       this.#message = file?.message
-      this.#schema = choice === OWN ? this.#own?.schema : file?.schema
+      this.#schema = choice === OWN ? this.#original?.schema : file?.schema
     }
+
     this.#failure = ''
     if (choice.startsWith(SUBJECT))
       try {
@@ -155,58 +157,66 @@ export class Encoder {
         this.#schema = undefined
         this.#failure = t('schemas.state.unavailable', { reason: error.message })
       }
-    this.#fill(form)
+    this.#fillExample(form)
   }
 
   /**
-   * Follows the registry and the file. Text that the user has typed is never encoded unasked.
+   * Updates the choices after a change of the registry or the file. It never encodes typed text without being asked.
    * @param {Form} form
    */
   async #refresh(form) {
-    const before = this.#seen
+    const before = this.#choiceSources
     const { content } = registryState()
     const file = fileOf(this.#stored.scopes)
     if (before.content === content && before.file === file) return
-    const seen = (this.#seen = { content, file })
+
+    const sources = (this.#choiceSources = { content, file })
     const names = await subjects().catch(() => new Set())
-    if (seen !== this.#seen) return
+    if (sources !== this.#choiceSources) return
+
     this.#subjects = [...names].map((name) => SUBJECT + name)
     const subject = this.preferred.find((name) => names.has(name))
     const text = form.values[this.#name]
-    const isFree = this.preferred.length && (this.isWanted || !text || text === this.untouched)
-    const best = isFree && (file ? FILE : subject && SUBJECT + subject)
+    const mayAutoChoose = this.preferred.length && (this.isWanted || !text || text === this.untouched)
+    const best = mayAutoChoose && (file ? FILE : subject && SUBJECT + subject)
     if (best || this.hasOtherSchema) this.#choose(form, best || (this.#choice === FILE && !file ? NONE : this.#choice))
     else form.set(this.#name, text)
   }
 
-  /** Keeps it from changing its field any more. */
+  /** Stops this encoder from changing its field. */
   close() {
-    this.#seen = {}
+    this.#choiceSources = {}
     this.#choice = NONE
   }
 
   /**
-   * Empty while there is no schema to choose.
+   * Draws the choice of a schema, or nothing if there is none to choose.
    * @param {Form} form
    */
   view(form) {
     this.#refresh(form)
     const file = fileOf(this.#stored.scopes)
-    const own = this.#own
+    const original = this.#original
     const schema = this.#schema
-    const options = [NONE, ...(own ? [OWN] : []), ...(file && file !== own?.file ? [FILE] : []), ...this.#subjects]
+    const options = [
+      NONE,
+      ...(original ? [OWN] : []),
+      ...(file && file !== original?.file ? [FILE] : []),
+      ...this.#subjects,
+    ]
     if (options.length === 1 && !this.isOn) return ''
+
     /** @type {Record<string, string | undefined>} */
-    const texts = { [NONE]: t('schemas.none'), [FILE]: file?.name, [OWN]: own?.file?.name ?? t('schemas.same') }
+    const texts = { [NONE]: t('schemas.none'), [FILE]: file?.name, [OWN]: original?.file?.name ?? t('schemas.same') }
     const messages = (this.hasOtherSchema && schema?.messages()) || []
     const chooseMessage = (/** @type {string} */ message) => {
       this.#message = message
-      this.#fill(form)
+      this.#fillExample(form)
     }
-    const said =
+    const encodingNote =
       schema &&
       t(schema.id ? 'schemas.encodes' : 'schemas.encodesBare', { type: TYPES[schema.type], id: `${schema.id}` })
-    const objection = this.isOn && this.#objection(form.values[this.#name])
+    const warning = this.isOn && this.#validationWarning(form.values[this.#name])
     return html`<div class="field" data-encoder=${this.#name}>
       <div class="row">
         ${chooser({
@@ -219,10 +229,10 @@ export class Encoder {
           },
         })}
         ${messages.length > 1 ? chooser({ name: `${this.#name}Message`, label: t('schemas.choose.message'), options: messages, value: this.#message ?? messages[0], choose: chooseMessage }) : ''}
-        ${schema ? html`<button type="button" class="quiet" data-do="example" @click=${() => this.#fill(form, true)}>${t('schemas.example')}</button>` : ''}
+        ${schema ? html`<button type="button" class="quiet" data-do="example" @click=${() => this.#fillExample(form, true)}>${t('schemas.example')}</button>` : ''}
       </div>
-      ${this.isOn ? html`<p class=${this.#failure ? 'note bad' : 'hint'} role="status">${this.#failure || said}</p>` : ''}
-      ${objection ? html`<p class="note warn" role="status">${objection}</p>` : ''}
+      ${this.isOn ? html`<p class=${this.#failure ? 'note bad' : 'hint'} role="status">${this.#failure || encodingNote}</p>` : ''}
+      ${warning ? html`<p class="note warn" role="status">${warning}</p>` : ''}
     </div>`
   }
 }

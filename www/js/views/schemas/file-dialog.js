@@ -13,7 +13,7 @@ import { openCodec } from './registry.js'
 /** @typedef {import('../../state/schemas.js').Scope} Scope */
 
 /**
- * All of the chosen broker.
+ * All topics or queues of the chosen broker that can get a schema file.
  * @returns {Promise<Scope[]>}
  */
 async function allScopes() {
@@ -31,7 +31,7 @@ const nameOf = ({ part, name, vhost = '/' }) =>
   t(`schemas.scope.${part}`, { name: vhost === '/' ? name : `${name} (${vhost})` })
 
 /**
- * @param {Scope[]} offered none: all
+ * @param {Scope[]} offered the scopes to choose from; all if it is empty
  * @param {File[]} dropped
  * @param {AbortSignal} signal
  */
@@ -49,13 +49,13 @@ export async function openFiles(offered, dropped, signal) {
   /** @param {File[]} files */
   async function add(files) {
     try {
-      const earlier = parsed.get(name)?.error
+      const earlierError = parsed.get(name)?.error
       texts = await readFiles(files, texts)
       parsed = parseAll(codec, texts)
       // A file comes after those that it imports. New files may be the missing imports of the chosen one.
       const text = texts.find((one) => one.name === name)?.text
       const isIncomplete =
-        earlier && (parsed.get(name)?.error !== earlier || files.some((file) => text?.includes(file.name)))
+        earlierError && (parsed.get(name)?.error !== earlierError || files.some((file) => text?.includes(file.name)))
       const isWanted = (/** @type {string} */ one) =>
         files.some((file) => file.name === one) || (one === name && isIncomplete)
       name = [...parsed.keys()].findLast(isWanted) ?? ''

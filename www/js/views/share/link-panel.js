@@ -1,4 +1,4 @@
-// What is on the screen as a link or a file: the program in Code, or else the setup of the shown broker.
+// Shares what is on the screen as a link or a file: the program in Code, or else the setup of the shown broker.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { download } from '../../download.js'
@@ -35,39 +35,41 @@ class LinkPanel extends View {
   #job = new Job(this)
 
   /**
-   * As of the last time that it was read.
+   * The scenario, as of the last time that it was read.
    * @type {Scenario | null}
    */
   #scenario = null
 
   /**
-   * What that scenario lacks or has changed.
+   * Warnings about what that scenario leaves out or changes.
    * @type {string[]}
    */
   #warnings = []
 
   #link = ''
   /** @type {unknown} */
-  #code = ''
-  /** With the other brokers and virtual hosts. */
-  #isWhole = false
+  #qrCode = ''
+  /** True if the scenario includes the other brokers and virtual hosts. */
+  #includesOthers = false
   /** @type {string | undefined} */
   #program
   #preview = () => {}
 
   connectedCallback() {
     super.connectedCallback()
-    const left = new AbortController()
-    this.own(() => left.abort())
+    const lifetime = new AbortController()
+    this.own(() => lifetime.abort())
     this.own(() => this.#job.dismiss())
+
     this.#scenario = null
     this.#link = ''
-    this.#isWhole = false
+    this.#includesOthers = false
     this.#program = shownView()?.program
     this.requestUpdate()
+
     if (this.#program !== undefined || !app.source.can('snapshots')) return
-    // A failure shows when the user asks for a link or a file.
-    this.#preview = () => void this.#read(left.signal).catch(() => {})
+    // Ignore a failure of the preview. It is shown when the user asks for a link or a file.
+    this.#preview = () => void this.#readScenario(lifetime.signal).catch(() => {})
     this.own(app.store.watch(['topics'], this.#preview, { everyMs: 2000 }))
     this.#preview()
   }
@@ -80,7 +82,7 @@ class LinkPanel extends View {
      * @param {string} hint
      * @param {() => unknown} save
      */
-    const file = (name, label, hint, save) =>
+    const fileButton = (name, label, hint, save) =>
       html`<button type="button" data-do=${name} aria-describedby="hint-${name}" @click=${save}>${label}</button>
         <p class="hint" id="hint-${name}">${hint}</p>`
     const program = this.#program
@@ -88,11 +90,12 @@ class LinkPanel extends View {
       return html`<h3>${t('share.program')}</h3>
         ${hasLinks ? html`<p class="hint">${t('share.programLink')}</p>` : ''} ${this.#linkRow(hasLinks)}
         <div class="share-files">
-          ${file('save-code', t('share.saveSetup'), t('share.codeHint'), () => download('program.mjs', new Blob([program]), 'text/javascript'))}
+          ${fileButton('save-code', t('share.saveSetup'), t('share.codeHint'), () => download('program.mjs', new Blob([program]), 'text/javascript'))}
         </div>`
+
     const vhost = this.#scenario?.rabbitmq[0]?.vhost
     const client = CLIENTS[broker()]
-    const about =
+    const programHint =
       broker() === 'rabbitmq' && vhost
         ? t('share.programOfVhost', { client, vhost })
         : t('share.programHint', { client })
@@ -104,19 +107,19 @@ class LinkPanel extends View {
         ><input
           type="checkbox"
           name="whole"
-          .checked=${this.#isWhole}
+          .checked=${this.#includesOthers}
           ?disabled=${this.#job.running}
-          @change=${this.#toggleWhole}
+          @change=${this.#toggleOthers}
         />
         ${t('share.includeOthers')}</label
       >
       ${this.#linkRow(hasLinks)}
       <div class="share-files">
-        ${file('open-in-lab', t('share.openInLab'), t('share.labHint'), () => this.#openInLab())}
-        ${file('save-program', t('share.saveProgram'), about, () => this.#saveProgram())}
-        ${broker() === 'rabbitmq' ? file('save-definitions', t('share.saveDefinitions'), t('share.definitionsHint'), () => this.#saveDefinitions()) : ''}
-        ${file('save-setup', t('share.saveSetup'), t('share.setupHint'), () => this.#save('tabmq-setup.json', fileOf))}
-        ${shownView()?.mermaid ? file('copy-mermaid', t('share.mermaid'), t('share.mermaidHint'), () => copyText(shownView()?.mermaid ?? '')) : ''}
+        ${fileButton('open-in-lab', t('share.openInLab'), t('share.labHint'), () => this.#openInLab())}
+        ${fileButton('save-program', t('share.saveProgram'), programHint, () => this.#saveProgram())}
+        ${broker() === 'rabbitmq' ? fileButton('save-definitions', t('share.saveDefinitions'), t('share.definitionsHint'), () => this.#saveDefinitions()) : ''}
+        ${fileButton('save-setup', t('share.saveSetup'), t('share.setupHint'), () => this.#save('tabmq-setup.json', fileOf))}
+        ${shownView()?.mermaid ? fileButton('copy-mermaid', t('share.mermaid'), t('share.mermaidHint'), () => copyText(shownView()?.mermaid ?? '')) : ''}
       </div>
       <button
         type="button"
@@ -138,13 +141,13 @@ class LinkPanel extends View {
     </div>`
     const code = html`<details>
       <summary>${t('share.showCode')}</summary>
-      <div class="share-code">${this.#code}</div>
+      <div class="share-code">${this.#qrCode}</div>
     </details>`
     return html`${hasLinks ? row : ''} ${this.#job.view('link')} ${this.#link && !this.#job.running ? code : ''}`
   }
 
-  #toggleWhole() {
-    this.#isWhole = !this.#isWhole
+  #toggleOthers() {
+    this.#includesOthers = !this.#includesOthers
     this.#link = ''
     this.#job.say('')
     this.#preview()
@@ -158,19 +161,20 @@ class LinkPanel extends View {
       open = () => openInLab(scenario)
       return ''
     })
-    // It may ask a question. The dialog closes when the address changes.
+    // Open the Lab after the job, because it may ask a question. This dialog closes when the address changes.
     if (this.isConnected) await open?.()
   }
 
   /** @param {AbortSignal} signal */
-  async #read(signal) {
+  async #readScenario(signal) {
     /** @type {string[]} */
     const warnings = []
-    const isWhole = this.#isWhole
-    const only = isWhole ? undefined : { vhost: shownView()?.vhost, leftovers: shownView()?.leftovers }
+    const includesOthers = this.#includesOthers
+    const only = includesOthers ? undefined : { vhost: shownView()?.vhost, leftovers: shownView()?.leftovers }
     const scenario = await present(broker(), signal, (text) => warnings.push(text), only)
     signal.throwIfAborted()
-    if (isWhole !== this.#isWhole) return scenario
+
+    if (includesOthers !== this.#includesOthers) return scenario
     this.#warnings = warnings
     this.#scenario = scenario
     this.requestUpdate()
@@ -181,7 +185,7 @@ class LinkPanel extends View {
   #withScenario(use) {
     return this.#job.run(t('share.making'), async ({ signal }) => {
       try {
-        return await use(await this.#read(signal))
+        return await use(await this.#readScenario(signal))
       } catch (error) {
         throw error instanceof ScenarioError ? new Error(inWords(error), { cause: error }) : error
       }
@@ -192,24 +196,26 @@ class LinkPanel extends View {
     this.#link = ''
     let isCopied = false
     const copyAddress = async (/** @type {string} */ hash) => {
-      // Of the page's options, a link has only the language, because the others name clusters of this browser.
+      // Keep only the language of the page's options, because the others name clusters of this browser.
       const { href } = new URL(`?lang=${lang()}${hash}`, location.href)
       const copy = async () => navigator.clipboard.writeText(href)
       isCopied = await copy().then(
         () => true,
         () => false,
       )
-      this.#code = await qrCode(href)
+      this.#qrCode = await qrCode(href)
       this.#link = href
       return t('share.copied')
     }
+
     const program = this.#program
     const view = route().name === 'map' ? 'view=map&' : ''
-    const layers = broker() === 'kafka' || this.#isWhole ? layersQuery(played.layers) : ''
+    const layers = broker() === 'kafka' || this.#includesOthers ? layersQuery(played.layers) : ''
     if (program !== undefined)
       await this.#job.run(t('share.making'), async () => copyAddress(addressOfProgram(program)))
     // Every release looks for a scenario at `#/share`, so an older one can say that it is too old.
     else await this.#withScenario((scenario) => copyAddress(`#/share?${view}${layers}scenario=${encode(scenario)}`))
+
     if (this.#link && !isCopied) this.#job.say(t('share.notCopied'))
     await this.updateComplete
     this.querySelector(/** @type {'input'} */ ('[name=link]'))?.select()
@@ -234,8 +240,8 @@ class LinkPanel extends View {
 
   #saveProgram() {
     return this.#save(`${broker()}-setup.mjs`, async (scenario) => {
-      const unseen = systemOf(scenario).find(({ handler }) => needsConsent(handler))
-      if (unseen) throw new Error(t('share.needsConsent', { name: unseen.name }))
+      const unapproved = systemOf(scenario).find(({ handler }) => needsConsent(handler))
+      if (unapproved) throw new Error(t('share.needsConsent', { name: unapproved.name }))
       if (scenario.broker === 'kafka') return (await import('./programs/kafkajs.js')).kafkajsProgram(scenario)
       if (scenario.broker === 'rabbitmq')
         return (await import('./programs/amqplib.js')).amqplibProgram(

@@ -26,7 +26,7 @@ useStyles('./panels.css', import.meta.url)
 /** The most characters of a message that lists things. */
 const MESSAGE_CHARS = 300
 
-/** They load while a link is built, so that its view follows the dialog at once. */
+/** The views that are loaded while a link's setup is built, so that they appear as soon as the dialog closes. */
 const VIEWS = {
   map: () => import('../map/map.js'),
   kafka: async () => {},
@@ -61,7 +61,7 @@ function newVisit({ brokers }, text) {
   return address
 }
 
-/** Call it before the cluster is opened. It names the link's cluster in the page's address. */
+/** Puts the name of the link's cluster into the page's address. Call it before the cluster is opened. */
 export function chooseCluster() {
   const text = route().query.get('scenario') ?? ''
   if (route().name !== 'play') return
@@ -69,10 +69,10 @@ export function chooseCluster() {
     const { scenario } = read(text)
     if (visitOf(option('name') ?? '')?.isBuilt !== false)
       history.replaceState(history.state, '', newVisit(scenario, text))
-    // A link is built at the address of Kafka's Play, which this hides meanwhile.
+    // A link's setup is built at the address of Kafka's Play. This class hides that view for the other brokers.
     document.body.classList.toggle('opens-queues', scenario.broker !== 'kafka')
   } catch {
-    // `offer` explains it, above the visitor's own cluster.
+    // `offer` shows the error later, on top of the visitor's own cluster.
   }
 }
 
@@ -95,11 +95,13 @@ export function offer(text) {
           <p class="hint">${t('share.untouched')}</p>`,
     )
   }
+
   const { scenario, unknown } = given
   if (visitOf(app.source.name)?.isBuilt === false) return build(scenario, unknown)
   if (isInIndexedDb(app.source.name) || app.store.model.topics.size === 0)
     return location.replace(newVisit(scenario, text))
-  // A cluster in memory would end with this page.
+
+  // Leaving this page would end its cluster, which is only in memory, so offer a new tab.
   const openInNewTab = () => {
     open(location.href)
     dialog?.close()
@@ -116,56 +118,58 @@ export function offer(text) {
 }
 
 /**
- * The dialog takes the link out of the address when it closes.
+ * Opens the dialog. When it closes, it takes the link out of the address.
  * @param {() => string} title
  * @param {() => unknown} body
  */
 function show(title, body) {
-  const own = (dialog = openDialog({ title, body }))
-  const opened = location.hash
-  const leave = () => own.close()
+  const thisDialog = (dialog = openDialog({ title, body }))
+  const openedAtHash = location.hash
+  const leave = () => thisDialog.close()
   addEventListener('hashchange', leave)
-  own.closed.then((hash) => {
+  thisDialog.closed.then((hash) => {
     removeEventListener('hashchange', leave)
-    // Replaced, so that neither a reload nor Back opens the link again.
-    if (location.hash === opened && dialog === own) location.replace(hash ?? opened.split('?')[0])
+    // Replace the history entry, so that neither a reload nor Back opens the link again.
+    if (location.hash === openedAtHash && dialog === thisDialog) location.replace(hash ?? openedAtHash.split('?')[0])
   })
-  return own
+  return thisDialog
 }
 
 /**
  * @param {Scenario} scenario
- * @param {string[]} unknown the places of what this page does not know
+ * @param {string[]} unknown the paths of the scenario's fields that this page does not know
  */
 function build(scenario, unknown) {
-  const job = new Job({ requestUpdate: () => own.update() })
-  const coded = withHandlers(scenario)
-  const asksFirst = isHeavy(scenario) || coded.length > 0
+  const job = new Job({ requestUpdate: () => buildDialog.update() })
+  const servicesWithCode = withHandlers(scenario)
+  const asksFirst = isHeavy(scenario) || servicesWithCode.length > 0
   let hasStarted = !asksFirst
   let isRefused = false
   chooseBroker(scenario.broker)
   // A failure shows when the view is opened.
   const viewLoaded = VIEWS[opensOnMap() ? 'map' : scenario.broker]().catch(() => {})
+
   /** @param {Scenario} chosen */
   const start = async (chosen) => {
     hasStarted = true
-    if (chosen === scenario) allowHandlers(coded)
+    if (chosen === scenario) allowHandlers(servicesWithCode)
     if (!(await run(chosen, job, (error) => (isRefused = isPermanent(error))))) return
     await viewLoaded
-    own.close(addressOfShown(scenario))
+    buildDialog.close(addressOfShown(scenario))
     if (unknown.length) toast(t('share.unknown', { places: clipped(unknown.join(', '), MESSAGE_CHARS) }), 'bad')
   }
+
   /**
    * @param {string} name
    * @param {string} label
    * @param {Scenario} chosen
    */
-  const button = (name, label, chosen, look = '') =>
-    html`<button type="button" class=${look} data-do=${name} @click=${() => start(chosen)}>${label}</button>`
+  const button = (name, label, chosen, className = '') =>
+    html`<button type="button" class=${className} data-do=${name} @click=${() => start(chosen)}>${label}</button>`
   const choices = () =>
     html`${isHeavy(scenario) ? html`<p data-heavy>${t('share.heavy')}</p>` : ''}
-      ${coded.length ? html`<p>${t('share.handlers')}</p>` : ''}
-      ${coded.map(
+      ${servicesWithCode.length ? html`<p>${t('share.handlers')}</p>` : ''}
+      ${servicesWithCode.map(
         ({ name, handler }) =>
           html`<figure class="shared-handler">
             <figcaption><bdi>${name}</bdi></figcaption>
@@ -178,13 +182,14 @@ function build(scenario, unknown) {
       </div>`
   const back = () =>
     html`<p><a data-do="leave" href=${addressOf(visitOf(app.source.name)?.from ?? FIRST)}>${t('share.back')}</a></p>`
-  const own = show(
+
+  const buildDialog = show(
     () => t('share.carried'),
     () =>
       html`<div data-scenario="good">${summary(scenario)}</div>
         ${job.running || isRefused ? '' : choices()} ${job.view('scenario')} ${isRefused ? back() : ''}`,
   )
-  own.closed.then(() => {
+  buildDialog.closed.then(() => {
     if (job.running) job.cancel()
     // By the second frame, the view of the new address is there.
     requestAnimationFrame(() => requestAnimationFrame(() => document.body.classList.remove('opens-queues')))
@@ -208,18 +213,18 @@ const isPermanent = ({ status, type = '' }) =>
  * @param {(error: Error) => void} failed
  */
 function run(scenario, job, failed) {
-  const of = steps(scenario)
+  const total = steps(scenario)
   let done = 0
   return job.run(
     t('share.applying'),
     async ({ signal, progress }) => {
       await app.demo.begin({ isFirstVisitEmpty: true })
-      await putOn(scenario, { signal, did: () => progress(++done, of) }).catch((error) => {
+      await putOn(scenario, { signal, did: () => progress(++done, total) }).catch((error) => {
         failed(error)
         throw error
       })
     },
-    { partly: () => (done ? t('share.partly', { done, count: of }) : t('share.incomplete')) },
+    { partly: () => (done ? t('share.partly', { done, count: total }) : t('share.incomplete')) },
   )
 }
 
@@ -233,7 +238,7 @@ function addressOfShown({ broker, shown, topics, rabbitmq }) {
 }
 
 async function removeOldVisits() {
-  // One that is open in another tab stays until the next link.
+  // A cluster that is open in another tab can't be deleted, so it stays until the next link is opened.
   for (const { name } of visits().slice(0, -VISITS_MAX))
     if (name !== app.source.name) await destroy(name).catch(() => {})
 }

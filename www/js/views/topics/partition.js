@@ -28,7 +28,7 @@ export function card(topic, { index, partition }, { colours, isPointed, open, to
   const replica = leading(partition)
   const { logStart, lastStable, highWatermark, logEnd } = replica
   const readers = readersOf(topic, index, partition)
-  // Only the first partition explains its terms, so that they are few stops for the Tab key.
+  // Only the first partition explains its terms, because each explanation is a stop for the Tab key.
   const explained = (/** @type {string} */ id, /** @type {string} */ words) => (index ? words : term(id, words))
   return html`<article
     class="partition ${isPointed ? 'pointed' : ''}"
@@ -135,7 +135,7 @@ export const columns = (chosen, choose) => [
 ]
 
 /**
- * For facts that a real Kafka does not tell its clients.
+ * Shows a part only if the brokers report to the page. A real Kafka does not tell its clients these facts.
  * @param {import('lit').TemplateResult} part
  */
 const ifWatched = (part) => (app.source.can('watchBrokers') ? part : '')
@@ -176,26 +176,29 @@ function replicasTable(partition, index, logEnd) {
   const { replicas, progress, leaderEpoch } = partition
   /** @typedef {[string, (replica: import('../../../sdk/model.js').Replica) => unknown]} Figure */
   /** @type {Figure[]} */
-  const all = [
-    [t('topics.epoch'), (own) => number(own.leaderEpoch >= 0 ? own.leaderEpoch : leaderEpoch)],
-    [t('topics.logStart'), (own) => number(own.logStart)],
-    [t('topics.highWatermark'), (own) => number(own.highWatermark)],
-    [t('topics.logEnd'), (own) => number(own.logEnd)],
-    [t('topics.behind'), (own) => (own.logEnd < logEnd ? html`<b class="warn">${number(logEnd - own.logEnd)}</b>` : 0)],
-    [t('topics.segments'), (own) => number(own.segments.length)],
-    [t('topics.bytes'), (own) => bytes(own.bytes)],
+  const allFigures = [
+    [t('topics.epoch'), (replica) => number(replica.leaderEpoch >= 0 ? replica.leaderEpoch : leaderEpoch)],
+    [t('topics.logStart'), (replica) => number(replica.logStart)],
+    [t('topics.highWatermark'), (replica) => number(replica.highWatermark)],
+    [t('topics.logEnd'), (replica) => number(replica.logEnd)],
+    [
+      t('topics.behind'),
+      (replica) => (replica.logEnd < logEnd ? html`<b class="warn">${number(logEnd - replica.logEnd)}</b>` : 0),
+    ],
+    [t('topics.segments'), (replica) => number(replica.segments.length)],
+    [t('topics.bytes'), (replica) => bytes(replica.bytes)],
   ]
-  const figures = app.source.can('watchBrokers') ? all : all.slice(-1)
+  const figures = app.source.can('watchBrokers') ? allFigures : allFigures.slice(-1)
   const row = (/** @type {number} */ id) => {
     const role = roleOf(id, partition)
-    const down = !app.store.sources.isUp(id)
-    const own = down && !app.source.can('watchBrokers') ? undefined : progress[id]
+    const isDown = !app.store.sources.isUp(id)
+    const replica = isDown && !app.source.can('watchBrokers') ? undefined : progress[id]
     return html`<tr data-replica=${id}>
       <td><a href=${`#/network/broker-${id}`}>${t('broker.name', { id })}</a></td>
       <td class=${role === 'outOfSync' ? 'warn' : ''}>
-        ${t(`topics.role.${role}`)}${down ? html` <b class="bad">${t('topics.down')}</b>` : ''}
+        ${t(`topics.role.${role}`)}${isDown ? html` <b class="bad">${t('topics.down')}</b>` : ''}
       </td>
-      ${figures.map(([, of]) => html`<td class="number">${own ? of(own) : '–'}</td>`)}
+      ${figures.map(([, figureOf]) => html`<td class="number">${replica ? figureOf(replica) : '–'}</td>`)}
     </tr>`
   }
   const label = t('topics.replicasOfPartition', { partition: String(index) })
@@ -217,11 +220,11 @@ function replicasTable(partition, index, logEnd) {
 
 /** The legend of the strips. */
 export function legend() {
-  const one = (/** @type {string} */ look, /** @type {string} */ text) =>
-    html`<li><i class=${look} aria-hidden="true"></i>${text}</li>`
+  const entry = (/** @type {string} */ className, /** @type {string} */ text) =>
+    html`<li><i class=${className} aria-hidden="true"></i>${text}</li>`
   return html`<ul class="legend" aria-label=${t('topics.legend')}>
-    ${ifWatched(one('segment', t('topics.legend.segments')))}${one('stable', t('topics.lastStable'))}${one('unstable', t('topics.legend.unstable'))}
-    ${one('watermark', t('topics.highWatermark'))}${ifWatched(one('uncommitted', t('topics.legend.uncommitted')))}
-    ${one('pin committed', t('topics.legend.committed'))}${ifWatched(one('pin position', t('topics.legend.position')))}
+    ${ifWatched(entry('segment', t('topics.legend.segments')))}${entry('stable', t('topics.lastStable'))}${entry('unstable', t('topics.legend.unstable'))}
+    ${entry('watermark', t('topics.highWatermark'))}${ifWatched(entry('uncommitted', t('topics.legend.uncommitted')))}
+    ${entry('pin committed', t('topics.legend.committed'))}${ifWatched(entry('pin position', t('topics.legend.position')))}
   </ul>`
 }

@@ -7,7 +7,8 @@ import { endOf } from '../../state/lag.js'
 /** @typedef {import('../../shell/broker.js').Broker} Broker */
 
 /**
- * How sure it is that the app uses a broker: it has data, had traffic earlier, has a client now, or has traffic now.
+ * The levels of evidence that the app uses a broker, from the weakest: none, it has data, it had traffic earlier, it
+ * has a client now, or it has traffic now.
  */
 const NOTHING = 0
 const STORED = 1
@@ -19,11 +20,11 @@ const WAIT_MS = 2000
 const EVERY_MS = 700
 
 /**
- * It starts no queue server in a cluster that has none.
+ * Guesses which broker the app uses. It starts no queue server in a cluster that has none.
  * @returns {Promise<Broker>}
  */
 export async function brokerInUse() {
-  return bestOf(await signs())
+  return bestOf(await gatherEvidence())
 }
 
 /**
@@ -39,42 +40,42 @@ export function followApp() {
   let { hash } = location
   const isWanted = () => !signal.aborted && location.hash === hash
   let kafkaBefore = NOTHING
-  async function look() {
-    const found = isWanted() && (await signs())
-    if (!found || !isWanted()) return stop()
-    const best = bestOf(found)
-    // Kafka's traffic that has begun together with that of a queue's client is that of a stream.
-    const shown = broker() === 'kafka' ? Math.min(kafkaBefore, found.kafka) : found[broker()]
-    kafkaBefore = found.kafka
-    if (best !== broker() && found[best] > shown) location.replace((hash = `#/${pathOf('traffic', best)}`))
-    if (broker() !== 'kafka' && found[broker()] === ACTIVE) stop()
-    else setTimeout(look, EVERY_MS)
+  async function poll() {
+    const evidence = isWanted() && (await gatherEvidence())
+    if (!evidence || !isWanted()) return stop()
+    const best = bestOf(evidence)
+    // If Kafka's traffic begins together with that of a queue's client, it comes from a stream, so it does not count.
+    const shown = broker() === 'kafka' ? Math.min(kafkaBefore, evidence.kafka) : evidence[broker()]
+    kafkaBefore = evidence.kafka
+    if (best !== broker() && evidence[best] > shown) location.replace((hash = `#/${pathOf('traffic', best)}`))
+    if (broker() !== 'kafka' && evidence[broker()] === ACTIVE) stop()
+    else setTimeout(poll, EVERY_MS)
   }
-  setTimeout(look, EVERY_MS)
+  setTimeout(poll, EVERY_MS)
 }
 
 /**
- * Of equals, the queues win, because a stream's messages are also Kafka's records.
- * @param {Record<Broker, number>} found
+ * The broker with the strongest evidence. In a tie the queues win, as a stream's messages are also Kafka's records.
+ * @param {Record<Broker, number>} evidence
  * @returns {Broker}
  */
-function bestOf(found) {
-  const best = Math.max(...Object.values(found))
+function bestOf(evidence) {
+  const best = Math.max(...Object.values(evidence))
   if (best === NOTHING) return 'kafka'
-  return found.rabbitmq === best ? 'rabbitmq' : found.activemq === best ? 'activemq' : 'kafka'
+  return evidence.rabbitmq === best ? 'rabbitmq' : evidence.activemq === best ? 'activemq' : 'kafka'
 }
 
 /** @returns {Promise<Record<Broker, number>>} */
-async function signs() {
+async function gatherEvidence() {
   const none = { rabbitmq: NOTHING, activemq: NOTHING }
   const hasQueues = app.source.can('queues') && app.store.model.topics.has('__queues')
   /** @type {Promise<typeof none>} */
   const late = new Promise((resolve) => setTimeout(resolve, WAIT_MS, none))
-  const queues = hasQueues ? await Promise.race([queueSigns().catch(() => none), late]) : none
-  return { ...queues, kafka: kafkaSign() }
+  const queues = hasQueues ? await Promise.race([queueEvidence().catch(() => none), late]) : none
+  return { ...queues, kafka: kafkaEvidence() }
 }
 
-function kafkaSign() {
+function kafkaEvidence() {
   const { store } = app
   const topics = /** @type {string[]} */ (store.userTopics())
   if (topics.some((topic) => store.rate(`records/${topic}`) > 0)) return ACTIVE
@@ -83,7 +84,7 @@ function kafkaSign() {
   return topics.length ? STORED : NOTHING
 }
 
-async function queueSigns() {
+async function queueEvidence() {
   const [{ server }, { askCounts, isJms }] = await Promise.all([
     import('../../queues/server.js'),
     import('../../queues/traffic-counts.js'),
@@ -91,12 +92,12 @@ async function queueSigns() {
   if (server.waitsForUser) return { rabbitmq: NOTHING, activemq: NOTHING }
   const { clients, queues, amqp, jms } = await askCounts()
   /** @param {boolean} ofJms */
-  const sign = (ofJms) => {
+  const evidenceOf = (ofJms) => {
     const connected = clients.filter((client) => client.protocol && !client.closed_at && isJms(client) === ofJms)
     const { published, delivered } = ofJms ? jms : amqp
     if (connected.length) return published + delivered ? ACTIVE : CONNECTED
     if (published + delivered) return EARLIER
     return queues.some(({ topics }) => Boolean(topics) === ofJms) ? STORED : NOTHING
   }
-  return { rabbitmq: sign(false), activemq: sign(true) }
+  return { rabbitmq: evidenceOf(false), activemq: evidenceOf(true) }
 }

@@ -26,10 +26,10 @@ const sum = (numbers) => numbers.reduce((all, one) => all + one, 0)
 
 /** Supplies the rows of the view Traffic for Kafka. */
 export class KafkaClients {
-  /** A first commit may be at any offset, and is no traffic. */
+  /** The rates don't start at zero, because a first commit may be at any offset and is not traffic. */
   #rates = new Rates({ startsAtZero: false })
   /** @type {Found[]} */
-  #found = []
+  #sampledRows = []
 
   /** @param {() => void} changed */
   watch(changed) {
@@ -39,7 +39,7 @@ export class KafkaClients {
       changed()
     }
     this.#sample(errors)
-    // With each sample of the lags, so that a topic's total and its groups' figures are of one moment.
+    // Sample together with the lags, so that a topic's total and its groups' figures are from the same moment.
     const unwatch = app.store.watch(['lags'], sample)
     return () => {
       unwatch()
@@ -50,7 +50,7 @@ export class KafkaClients {
   instead = () => ''
   notice = () => ''
   note = () =>
-    `${t('traffic.note.kafka')} ${this.#found.some((row) => row.isPlaceholder) ? t('traffic.note.producers') : ''}`
+    `${t('traffic.note.kafka')} ${this.#sampledRows.some((row) => row.isPlaceholder) ? t('traffic.note.producers') : ''}`
   series = () => [t('traffic.written'), t('traffic.consumed')]
   chart = (/** @type {number} */ seconds) => this.#rates.chart(seconds, [0, 1])
 
@@ -62,7 +62,7 @@ export class KafkaClients {
 
   /** @returns {Row[]} */
   rows() {
-    return this.#found.map(({ kind, topic, counts, ...row }) => {
+    return this.#sampledRows.map(({ kind, topic, counts, ...row }) => {
       const link = html`<a href="#/topics/${encodeURIComponent(topic)}"><bdi>${topic}</bdi></a>`
       return {
         ...row,
@@ -80,17 +80,23 @@ export class KafkaClients {
     const groups = [.../** @type {Map<string, Group>} */ (app.store.model.groups)].sort(([a], [b]) =>
       a.localeCompare(b),
     )
-    const named = producers()
-    const grown = topics.map(growth)
-    const written = grown.flatMap((all) => {
-      const own = named.filter(({ topic }) => topic === all.topic)
-      return own.length ? writers(all.topic, own) : all.total ? [all] : []
+
+    const reported = producers()
+    const topicTotals = topics.map(topicTotalsRow)
+    const written = topicTotals.flatMap((totals) => {
+      const ofTopic = reported.filter(({ topic }) => topic === totals.topic)
+      return ofTopic.length ? producerRows(totals.topic, ofTopic) : totals.total ? [totals] : []
     })
-    this.#found = [...written, ...groups.flatMap((group) => members(group, errors)), ...topics.flatMap(soleReaders)]
-    this.#rates.take(clusterTime(), new Map([...grown, ...this.#found].flatMap(({ counts }) => counts)))
+    this.#sampledRows = [
+      ...written,
+      ...groups.flatMap((group) => members(group, errors)),
+      ...topics.flatMap(grouplessReaderRows),
+    ]
+
+    this.#rates.take(clusterTime(), new Map([...topicTotals, ...this.#sampledRows].flatMap(({ counts }) => counts)))
     const rateOf = (/** @type {Found[]} */ rows) =>
       this.#rates.of(rows.flatMap(({ counts }) => counts.map(([key]) => key)))
-    this.#rates.plot([rateOf(grown), rateOf(this.#found.filter(({ kind }) => kind === 'reads'))])
+    this.#rates.plot([rateOf(topicTotals), rateOf(this.#sampledRows.filter(({ kind }) => kind === 'reads'))])
   }
 }
 
@@ -101,11 +107,11 @@ export class KafkaClients {
 const partitionsOf = (topic) => app.store.sources.partitions(topic)
 
 /**
- * All producers of a topic together.
+ * One row for all producers of a topic together.
  * @param {string} topic
  * @returns {Found}
  */
-function growth(topic) {
+function topicTotalsRow(topic) {
   const key = `topic ${topic}`
   const ends = partitionsOf(topic).map(endOf)
   const counts = ends.map((end, index) => /** @type {[string, number]} */ ([`${key} ${index}`, end]))
@@ -128,11 +134,13 @@ function growth(topic) {
  * @param {import('./producers.js').Producer[]} reported
  * @returns {Found[]}
  */
-function writers(topic, reported) {
+function producerRows(topic, reported) {
   return [...new Set(reported.map(({ clientId }) => clientId))].sort().map((name) => {
     const key = `producer ${topic} ${name}`
-    const own = reported.filter(({ clientId }) => clientId === name)
-    const counts = own.map(({ broker, records }) => /** @type {[string, number]} */ ([`${broker} ${key}`, records]))
+    const ofClient = reported.filter(({ clientId }) => clientId === name)
+    const counts = ofClient.map(
+      ({ broker, records }) => /** @type {[string, number]} */ ([`${broker} ${key}`, records]),
+    )
     return {
       key,
       name,
@@ -140,7 +148,7 @@ function writers(topic, reported) {
       topic,
       tags: [],
       counts,
-      total: sum(own.map((one) => one.records)),
+      total: sum(ofClient.map((one) => one.records)),
       backlog: null,
     }
   })
@@ -161,17 +169,20 @@ function members([name, { members }], errors) {
   const error = errors.of(members)
   const failure = error ? [{ text: t('traffic.notSent', { error }), isWarning: true }] : []
   const group = { name, href: `#/groups/${encodeURIComponent(name)}`, tags: [...tags, ...failure] }
+
   const places = lagOf(name).places.filter(({ committed }) => committed !== null)
   const waiting = { ...group, key: `group ${name}`, topic: '', counts: [], total: null, backlog: null }
   if (!places.length) return members.length ? [{ ...waiting, kind: 'waits' }] : []
   return [...new Set(places.map(({ topic }) => topic))].map((topic) => {
     const key = `group ${topic} ${name}`
-    const own = places.filter((place) => place.topic === topic)
-    // A share group finishes records in any order, so its first unfinished offset would lag.
-    const done = own.map(({ end, lag, committed }) => (lag ? end - lag : (committed ?? 0)))
-    const counts = own.map(({ partition }, at) => /** @type {[string, number]} */ ([`${partition} ${key}`, done[at]]))
+    const ofTopic = places.filter((place) => place.topic === topic)
+    // A share group finishes records in any order, so count from its lag: its first unfinished offset would trail.
+    const done = ofTopic.map(({ end, lag, committed }) => (lag ? end - lag : (committed ?? 0)))
+    const counts = ofTopic.map(
+      ({ partition }, at) => /** @type {[string, number]} */ ([`${partition} ${key}`, done[at]]),
+    )
     const lag = lagIn(name, topic)
-    const count = partitionsOf(topic).length - own.length
+    const count = partitionsOf(topic).length - ofTopic.length
     return {
       ...group,
       tags: lag.uncounted ? [...group.tags, { text: t('traffic.noCommit', { count }), isWarning: true }] : group.tags,
@@ -192,20 +203,20 @@ function members([name, { members }], errors) {
  * @param {string} topic
  * @returns {Found[]}
  */
-function soleReaders(topic) {
+function grouplessReaderRows(topic) {
   /** @type {Map<string, Found>} */
-  const found = new Map()
+  const rows = new Map()
   partitionsOf(topic).forEach((partition, index) => {
     for (const { name, group, position } of readersOf(topic, index, partition)) {
       if (group || position === null || name === QUEUE_SERVER) continue
       const key = `reader ${topic} ${name}`
       const tags = [{ text: t('traffic.noGroup') }]
       /** @type {Found} */
-      const row = found.get(name) ?? { key, name, tags, kind: 'reads', topic, counts: [], total: null, backlog: 0 }
-      found.set(name, row)
+      const row = rows.get(name) ?? { key, name, tags, kind: 'reads', topic, counts: [], total: null, backlog: 0 }
+      rows.set(name, row)
       row.counts.push([`${index} ${key}`, position])
       row.backlog = (row.backlog ?? 0) + Math.max(0, endOf(partition) - position)
     }
   })
-  return [...found.values()]
+  return [...rows.values()]
 }

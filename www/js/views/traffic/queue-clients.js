@@ -56,7 +56,7 @@ export class QueueClients {
 
   /** @param {() => void} changed */
   watch(changed) {
-    // The server's state shows a failure.
+    // A failure to open is shown as the server's state.
     if (app.isPlayground && !server.absence) server.open().then(resumePlay, () => {})
     return counts.watch(changed)
   }
@@ -79,19 +79,20 @@ export class QueueClients {
   }
 
   /**
-   * Producers first, then consumers, the queues that wait for one, and idle clients.
+   * The rows in their order: producers, consumers, queues that wait for a consumer, and idle clients.
    * @returns {Row[]}
    */
   rows() {
     const { clients = [], queues = [] } = counts.value ?? {}
     this.#queues = new Map(queues.map((queue) => [JSON.stringify([queue.vhost, queue.name]), queue]))
+
     /** @type {Map<string, Group>} */
     const groups = new Map()
     for (const client of clients) {
-      // A program that connects for each message would have a row for each.
+      // Closed connections without a name share a row. A program that connects for each message would have many.
       const who = client.named || !client.closed_at ? client.name : null
       for (const flow of this.#flowsOf(client)) {
-        // Each caller has a queue of its own for replies, and their sender would have a row for each.
+        // Reply queues share a row, too. Each caller has its own, so their sender would have a row for each.
         const isReply = flow?.name.startsWith(REPLY_TO) || (flow?.exchange === '' && GENERATED.test(flow.name))
         const name = isReply ? flow?.name.slice(0, 'amq.gen-'.length) : flow?.name
         const key = JSON.stringify([who, client.vhost, flow?.exchange, name, !flow])
@@ -102,10 +103,11 @@ export class QueueClients {
         if (flow) group.keys.push(keyOf(client, flow))
       }
     }
-    /** @param {(flow: Flow | null) => boolean} isMeant */
-    const rowsOf = (isMeant) =>
+
+    /** @param {(flow: Flow | null) => boolean} isWanted */
+    const rowsOf = (isWanted) =>
       [...groups]
-        .filter(([, { flow }]) => isMeant(flow))
+        .filter(([, { flow }]) => isWanted(flow))
         .map(([key, group]) => this.#row(key, group))
         .sort((a, b) => a.name.localeCompare(b.name))
     const busy = [...rowsOf((flow) => typeof flow?.exchange === 'string'), ...rowsOf((flow) => flow?.exchange === null)]
@@ -119,7 +121,7 @@ export class QueueClients {
   }
 
   /**
-   * With the queues that it consumes and has no message from. `[null]` for an idle client.
+   * A client's flows, including the queues that it consumes but has had no message from. An idle client has `[null]`.
    * @param {Client} client
    * @returns {(Flow | null)[]}
    */
@@ -128,16 +130,17 @@ export class QueueClients {
       const isOfJms = (/** @type {Flow} */ { exchange, name }) => Boolean(exchange && name)
       return client.flows.filter((flow) => totalOf(flow) && isOfJms(flow) === this.#isJms)
     }
+
     if (!this.#isShown(client)) return []
     const flows = [...client.flows]
-    // The server counts only a client's first flows one by one.
-    const rest = client.counts.published + client.counts.delivered - sum(flows, totalOf)
-    for (const { name, vhost, consumers } of rest ? [] : this.#queues.values()) {
+    // The server itemizes only a client's first flows. The rest of its messages become one flow without a name.
+    const unitemized = client.counts.published + client.counts.delivered - sum(flows, totalOf)
+    for (const { name, vhost, consumers } of unitemized ? [] : this.#queues.values()) {
       const isConsumed = vhost === client.vhost && consumers.some(({ connection }) => connection === client.id)
       if (isConsumed && !flows.some((flow) => flow.exchange === null && flow.name === name))
         flows.push({ exchange: null, name, counts: NO_COUNTS })
     }
-    if (rest) flows.push({ exchange: null, name: '', counts: { ...NO_COUNTS, delivered: rest } })
+    if (unitemized) flows.push({ exchange: null, name: '', counts: { ...NO_COUNTS, delivered: unitemized } })
     return flows.length ? flows : client.closed_at ? [] : [null]
   }
 
@@ -150,11 +153,12 @@ export class QueueClients {
     const [{ vhost, protocol, name, named: isNamed, closed_at: closedAt }] = clients
     const open = clients.filter((client) => !client.closed_at)
     const queue = flow?.exchange === null ? this.#queues.get(JSON.stringify([vhost, flow.name])) : undefined
-    const own = queue?.consumers.filter(({ connection }) => open.some(({ id }) => id === connection)) ?? []
-    const unacked = sum(own, (one) => one.unacked)
+    const consumers = queue?.consumers.filter(({ connection }) => open.some(({ id }) => id === connection)) ?? []
+    const unacked = sum(consumers, (one) => one.unacked)
     const rejected = sum(flows, (one) => one.counts.rejected)
     const unroutable = sum(flows, (one) => one.counts.unroutable)
     const connections = open.length || (isNamed ? 1 : clients.length)
+
     const tags = [
       ...this.#hostTag(protocol ? vhost : JMS_VHOST),
       connections > 1 && { text: t('traffic.connections', { count: connections }) },
@@ -163,19 +167,30 @@ export class QueueClients {
       rejected > 0 && { text: t('traffic.rejected', { count: rejected }), isWarning: true },
       unroutable > 0 && { text: t(`traffic.unroutable.${this.#broker}`, { count: unroutable }), isWarning: true },
     ]
-    const isGone = !isNamed && Boolean(closedAt)
+
+    const isClosedAndUnnamed = !isNamed && Boolean(closedAt)
     // Play draws the form's connection as the caller where it receives replies.
     const isCaller = app.isPlayground && name === 'play' && flow?.exchange === null
-    const isRest = flow?.exchange === null && !flow.name
+    const isUnitemized = flow?.exchange === null && !flow.name
     return {
       key,
-      name: !protocol ? t('traffic.management') : isGone ? t('traffic.closed') : isCaller ? t('traffic.caller') : name,
-      isPlaceholder: !protocol || isGone,
-      activity: isRest ? t('traffic.others') : flow ? this.#activity(flow, protocol ? vhost : null) : t('traffic.idle'),
+      name: !protocol
+        ? t('traffic.management')
+        : isClosedAndUnnamed
+          ? t('traffic.closed')
+          : isCaller
+            ? t('traffic.caller')
+            : name,
+      isPlaceholder: !protocol || isClosedAndUnnamed,
+      activity: isUnitemized
+        ? t('traffic.others')
+        : flow
+          ? this.#activity(flow, protocol ? vhost : null)
+          : t('traffic.idle'),
       tags: tags.filter((tag) => tag !== false),
-      rate: flow && !isRest ? counts.rates.of(keys) : null,
+      rate: flow && !isUnitemized ? counts.rates.of(keys) : null,
       total: flow ? sum(flows, totalOf) : null,
-      backlog: queue && queue.type !== 'stream' && own.length ? queue.ready : null,
+      backlog: queue && queue.type !== 'stream' && consumers.length ? queue.ready : null,
     }
   }
 
@@ -225,13 +240,14 @@ export class QueueClients {
       clients.some((it) => it.vhost === vhost && isJms(it) === ofJms && it.flows.some((flow) => flow.name === name))
     const hasAmqp = clients.some((client) => client.protocol && !isJms(client) && client.vhost === JMS_VHOST)
     /** @param {Queue} queue */
-    const isOwn = (queue) => {
+    const belongsToBroker = (queue) => {
       const isOfJms = Boolean(queue.topics) || queue.name === 'ActiveMQ.DLQ' || isUsedBy(queue, true)
       return this.#isJms ? queue.vhost === JMS_VHOST && (isOfJms || !hasAmqp) : !isOfJms || isUsedBy(queue, false)
     }
+
     const waiting = [...this.#queues].filter(([, it]) => it.ready && !it.consumers.length && it.type !== 'stream')
     return waiting
-      .filter(([, queue]) => isOwn(queue))
+      .filter(([, queue]) => belongsToBroker(queue))
       .map(([key, { vhost, name, ready }]) => ({
         key,
         name: t('traffic.noConsumer'),

@@ -52,9 +52,10 @@ class Traffic extends View {
 
   async #watch() {
     const { broker } = this
-    // Kafka's Traffic loads nothing of the queues.
-    const made = broker === 'kafka' ? new KafkaClients() : new (await import('./queue-clients.js')).QueueClients(broker)
-    this.#clients ??= made
+    // The queue brokers' code is loaded on demand, so that Kafka's Traffic does not load it.
+    const created =
+      broker === 'kafka' ? new KafkaClients() : new (await import('./queue-clients.js')).QueueClients(broker)
+    this.#clients ??= created
     if (this.isConnected) this.#endWatch ??= this.#clients.watch(() => this.requestUpdate())
     this.requestUpdate()
   }
@@ -62,13 +63,14 @@ class Traffic extends View {
   render() {
     const head = html`<h1 class="hidden">${t('traffic.title')}</h1>`
     const clients = this.#clients
-    const instead = clients?.instead()
-    if (!clients || instead) return html`${head}${instead}`
+    const placeholder = clients?.instead()
+    if (!clients || placeholder) return html`${head}${placeholder}`
+
     const rows = clients.rows()
     const series = clients.series().map((label) => ({ label, show: perSecond }))
     const data = clients.chart(CHART_SECONDS)
     const title = t(this.broker === 'kafka' ? 'traffic.rate.records' : 'traffic.rate.messages')
-    // The chart begins with the view, so its highest rate says nothing of earlier messages.
+    // The chart starts when the view opens. Until it is full, its title says since when, as it lacks earlier traffic.
     const first = data[0][1] ?? 0
     const isShort = first > 0 && Number(data[0].at(-1)) - first < CHART_SECONDS - 5
     return html`${head}${clients.notice()}

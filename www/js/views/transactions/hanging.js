@@ -10,7 +10,7 @@ import { hiddenIn, openIn } from '../../state/transactions.js'
 import { commandsOf } from '../../commands/index.js'
 import { leading } from '../topics/facts.js'
 
-/** Coordinators and leaders report independently. So a partition is suspect only after this time, in ms. */
+/** Coordinators and leaders report independently, so a leader is asked only after this long as a suspect, in ms. */
 const SETTLED_MS = 3000
 const EVERY_MS = 1000
 
@@ -48,21 +48,22 @@ class HangingView extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    this.own(app.store.every(EVERY_MS, () => this.#look()))
+    this.own(app.store.every(EVERY_MS, () => this.#poll()))
   }
 
   /** Asks the leaders of suspect partitions for their producers, once for each last stable offset. */
-  #look() {
+  #poll() {
     const now = clusterTime()
     const suspects = suspectsNow()
     for (const key of this.#suspects.keys()) if (!suspects.has(key)) this.#suspects.delete(key)
     if ([...this.found.keys()].some((key) => !suspects.has(key)))
       this.found = new Map([...this.found].filter(([key]) => suspects.has(key)))
+
     for (const [key, { topic, partition }] of suspects) {
-      const known = this.#suspects.get(key) ?? { since: now, isAsked: false }
-      this.#suspects.set(key, known)
-      if (known.isAsked || now - known.since < SETTLED_MS) continue
-      known.isAsked = true
+      const suspect = this.#suspects.get(key) ?? { since: now, isAsked: false }
+      this.#suspects.set(key, suspect)
+      if (suspect.isAsked || now - suspect.since < SETTLED_MS) continue
+      suspect.isAsked = true
       app.admin.describeProducers({ topic, partitions: [partition] }).then(
         ({ partitions: [{ activeProducers }] }) => {
           const hanging = activeProducers.flatMap(
@@ -72,8 +73,8 @@ class HangingView extends View {
           this.found = new Map(this.found).set(key, hanging)
         },
         () => {
-          // The leader is not available: the next look asks again.
-          known.isAsked = false
+          // The leader is not available, so the next poll asks again.
+          suspect.isAsked = false
         },
       )
     }
@@ -114,11 +115,11 @@ function suspectsNow() {
   const { model, sources } = app.store
   /** @type {Map<string, { topic: string, partition: number }>} */
   const suspects = new Map()
-  // With an old list of transactions, a healthy one would seem to hang.
+  // While the list of transactions is out of date, a healthy one would seem to hang.
   if (sources.owner()) return suspects
   for (const topic of model.topics.keys()) {
-    for (const [partition, known] of sources.partitions(topic).entries()) {
-      const offsets = known.leader === null ? null : hiddenIn(leading(known))
+    for (const [partition, state] of sources.partitions(topic).entries()) {
+      const offsets = state.leader === null ? null : hiddenIn(leading(state))
       if (offsets && openIn(topic, partition).length === 0)
         suspects.set(`${topic}-${partition}@${offsets.from}`, { topic, partition })
     }

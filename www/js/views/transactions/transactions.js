@@ -28,7 +28,7 @@ class Transactions extends View {
   static slices = ['transactions', 'topics', 'page']
   static everyMs = 200
   static properties = { param: {}, query: { attribute: false } }
-  /** The transaction that the form's note calls open. */
+  /** The id of the transaction that the form's note reports as open. */
   #begun = ''
 
   constructor() {
@@ -50,7 +50,7 @@ class Transactions extends View {
 
   willUpdate() {
     const id = this.#begun
-    // The coordinator ends a transaction, too: at its timeout.
+    // Clear the note when the transaction ends, also if the coordinator has ended it at its timeout.
     if (!id || (isOwn(id) && !app.store.model.transactions.get(id)?.state.startsWith('Complete'))) return
     this.#begun = ''
     this.form.say('')
@@ -78,11 +78,11 @@ class Transactions extends View {
       <section class="panel">
         <h2>${t('transactions.try')}</h2>
         <p class="hint">${t('transactions.tryHint', { took: duration(TIMEOUT_MS) })}</p>
-        ${termLine('transaction', 'coordinator', 'lastStableOffset', 'exactlyOnce')} ${this.#try()}
+        ${termLine('transaction', 'coordinator', 'lastStableOffset', 'exactlyOnce')} ${this.#beginForm()}
       </section>`
   }
 
-  #try() {
+  #beginForm() {
     const { form } = this
     const topics = app.store.userTopics()
     if (topics.length === 0)
@@ -148,7 +148,7 @@ const columns = () => [
   {
     id: 'partitions',
     label: t('topics.partitions'),
-    cell: ({ partitions }) => (partitions.length ? places(partitions) : '–'),
+    cell: ({ partitions }) => (partitions.length ? partitionLinks(partitions) : '–'),
   },
   {
     id: 'producer',
@@ -169,7 +169,7 @@ const columns = () => [
  * Links to the partitions of a transaction.
  * @param {Row['partitions']} partitions
  */
-function places(partitions) {
+function partitionLinks(partitions) {
   /** @type {Map<string, number[]>} */
   const topics = new Map()
   for (const { topic, partition } of partitions) {

@@ -41,7 +41,7 @@ class ProgramPicture extends View {
    * The queues that were there before this run.
    * @type {Set<string>}
    */
-  #older = new Set()
+  #preexisting = new Set()
 
   /**
    * The queues that a message has reached or the program has read.
@@ -68,7 +68,7 @@ class ProgramPicture extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    this.own(() => this.#trace())
+    this.own(() => this.#syncTracing())
     // Keeps the history of the messages in the picture.
     this.own(traffic.watch(() => {}))
   }
@@ -81,14 +81,14 @@ class ProgramPicture extends View {
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
     if (changed.has('run')) {
-      this.#older = new Set(this.#poll.value?.queues.map(({ name }) => name))
+      this.#preexisting = new Set(this.#poll.value?.queues.map(({ name }) => name))
       this.#used.clear()
     }
     if (changed.get('vhost')) {
-      this.#older.clear()
+      this.#preexisting.clear()
       this.#poll.restart()
     }
-    this.#trace()
+    this.#syncTracing()
   }
 
   render() {
@@ -114,11 +114,11 @@ class ProgramPicture extends View {
    * @returns {Scene}
    */
   #narrowed(scene) {
-    const own = new Set(scene.connections.filter(({ name }) => name === CONNECTION).map(({ id }) => id))
-    for (const { connection, queue } of scene.consumers) if (own.has(connection)) this.#used.add(queue)
+    const programConnections = new Set(scene.connections.filter(({ name }) => name === CONNECTION).map(({ id }) => id))
+    for (const { connection, queue } of scene.consumers) if (programConnections.has(connection)) this.#used.add(queue)
     const ofBroker = new Set((this.isJms ? scene : withoutOtherBrokers(scene, this.vhost)).queues)
     const queues = scene.queues.filter(
-      (queue) => this.#used.has(queue.name) || (ofBroker.has(queue) && !this.#older.has(queue.name)),
+      (queue) => this.#used.has(queue.name) || (ofBroker.has(queue) && !this.#preexisting.has(queue.name)),
     )
     const names = new Set(queues.map(({ name }) => name))
     const bindings = scene.bindings.filter((one) => one.destination_type !== 'queue' || names.has(one.destination))
@@ -131,11 +131,11 @@ class ProgramPicture extends View {
     }
   }
 
-  /** The server traces only while the picture is seen. */
-  #trace() {
+  /** Starts or ends the trace, so that the server traces only while the picture is visible and not paused. */
+  #syncTracing() {
     const { queues } = server
     if (queues && this.isConnected && !document.hidden && !app.store.paused) {
-      this.#endTrace ??= queues.on('trace', (events) => this.#heard(events))
+      this.#endTrace ??= queues.on('trace', (events) => this.#onTraceEvents(events))
     } else {
       this.#endTrace?.()
       this.#endTrace = null
@@ -143,7 +143,7 @@ class ProgramPicture extends View {
   }
 
   /** @param {TraceEvent[]} all */
-  #heard(all) {
+  #onTraceEvents(all) {
     const events = all.filter(({ vhost }) => vhost === this.vhost)
     if (!events.length) return
     for (const event of events) if (event.type === 'routed') for (const queue of event.queues) this.#used.add(queue)

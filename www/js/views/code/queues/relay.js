@@ -11,7 +11,7 @@ const OPEN = [0, 10, 0, 40]
 const OPEN_1_0 = [2, 0, 0, 0, 0, 0x53, 0x10]
 const HOSTNAME = [...new TextEncoder().encode('vhost:')]
 
-/** A second connection must wait for the permissions, too. */
+/** The creation of the snippets' virtual host. A second connection must also wait for its permissions. */
 let adding = Promise.resolve()
 
 /**
@@ -24,14 +24,15 @@ export async function relay({ port, protocol }, ended, opened) {
   try {
     const queues = await server.open()
     if (ended.aborted) return
-    const other = queues.connect(CONNECTION, protocol)
+    const serverPort = queues.connect(CONNECTION, protocol)
     /**
      * @param {MessagePort} to
      * @param {unknown} data
      */
     const pass = (to, data) => to.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
+
     let isOpen = protocol !== 'amqp'
-    other.onmessage = ({ data }) => pass(port, data)
+    serverPort.onmessage = ({ data }) => pass(port, data)
     /** @param {ArrayBuffer | number | null} data */
     async function forward(data) {
       const vhost = isOpen || !(data instanceof ArrayBuffer) ? null : vhostIn(new Uint8Array(data))
@@ -39,14 +40,15 @@ export async function relay({ port, protocol }, ended, opened) {
       // If the virtual host is still missing, the answer to this frame says so.
       if (vhost === SNIPPETS_VHOST) await (adding = adding.then(addSnippetsVhost).catch(() => {}))
       if (vhost !== null) opened(vhost)
-      pass(other, data)
+      pass(serverPort, data)
     }
-    // A client of AMQP 1.0 sends more without waiting for that answer.
+
+    // Forward in order, because a client of AMQP 1.0 sends more frames while its open frame is still held up.
     let forwarding = Promise.resolve()
     port.onmessage = ({ data }) => (forwarding = forwarding.then(() => forward(data)))
     ended.addEventListener('abort', () => {
-      other.postMessage(null)
-      other.close()
+      serverPort.postMessage(null)
+      serverPort.close()
     })
   } catch (error) {
     port.postMessage(null)

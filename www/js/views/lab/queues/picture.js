@@ -1,4 +1,4 @@
-// The picture of a run's queues, on the run's clock. Beside it stands the picture of the log, if the run has topics.
+// The picture of a run's queues, on the run's clock. If the run has topics, the picture of the log is next to it.
 import { html } from 'lit'
 import { t } from '../../../i18n/index.js'
 import { View } from '../../../kit/view.js'
@@ -25,7 +25,7 @@ import { hasJms, withDestinations } from './jms.js'
 const HOP_MS = 240
 const HOP_MIN_MS = 60
 const HOP_MAX_MS = 600
-/** If the clock has moved further than this at speed 1×, in ms, it has jumped, and nothing flies. */
+/** If the clock has moved further than this at speed 1×, in ms, it has jumped, and no event is animated. */
 const JUMP_MS = 400
 
 /** @type {QueueScene} */
@@ -38,7 +38,7 @@ const NOT_STARTED = {
 const hasTopics = ({ commands }) => commands.some((command) => command.do === 'topic')
 
 /**
- * The layers that change a run's picture; undefined for all.
+ * The layers that affect a run's picture, or undefined if all do.
  * @param {import('../../../lab/types.js').Script} script
  * @returns {import('../../../lab/types.js').Layer[] | undefined}
  */
@@ -69,10 +69,10 @@ class LabQueues extends View {
   static properties = { shown: { attribute: false } }
 
   /**
-   * The run and the time up to which events were flown.
+   * The run, and the time up to which its events were animated.
    * @type {{ run: Run | null, now: number }}
    */
-  #flown = { run: null, now: 0 }
+  #animatedUntil = { run: null, now: 0 }
 
   constructor() {
     super()
@@ -84,14 +84,16 @@ class LabQueues extends View {
     if (!this.shown) return
     const { session, run, layers } = this.shown
     const { now } = run.snapshot.clock
-    const before = this.#flown
+    const before = this.#animatedUntil
     const picture = this.querySelector('tabmq-queue-picture')
-    this.#flown = { run, now }
+    this.#animatedUntil = { run, now }
     if (!picture || (run === before.run && now === before.now)) return
+
     const { speed } = session
     const drawn = /** @type {import('../../picture/queues/picture.js').QueuePicture} */ (picture)
     const isSmooth = speed !== Infinity && now > before.now && now - before.now <= JUMP_MS * Math.max(1, speed)
     if (run !== before.run || !isSmooth) return drawn.reset()
+
     const { events: all = [], producers = [] } = run.snapshot.scene.queues ?? {}
     const isOfSender = (/** @type {number | null} */ id) =>
       producers.some((one) => one.connection === id && one.destination)
@@ -109,7 +111,7 @@ class LabQueues extends View {
     if (!this.shown) return ''
     const { session, run, layers, isFree, pick } = this.shown
     const scene = withDestinations(withOutputs(run.snapshot.scene.queues ?? NOT_STARTED))
-    const free = isFree && run === session.run ? controls(session, run.snapshot) : {}
+    const freePlayControls = isFree && run === session.run ? controls(session, run.snapshot) : {}
     // The body of a sender's message has its key, which is also its group.
     const labelled = (/** @type {import('../../picture/queues/types.js').Message[]} */ messages) =>
       messages.map((one) => ({
@@ -125,11 +127,14 @@ class LabQueues extends View {
     }))
     const hasWorkers =
       isFree || run.snapshot.script.commands.some((command) => ['worker', 'receiver'].includes(command.do))
+
     const parts = {
-      ...free,
+      ...freePlayControls,
       producer: (/** @type {Publisher} */ one) =>
-        outputWords(one) ? html`<small>${outputWords(one)}</small>` : [counts(one, layers), free.producer?.(one)],
-      journal: () => [unread(scene), gone(scene), free.journal?.()],
+        outputWords(one)
+          ? html`<small>${outputWords(one)}</small>`
+          : [counts(one, layers), freePlayControls.producer?.(one)],
+      journal: () => [unreadLine(scene), goneLines(scene), freePlayControls.journal?.()],
     }
     return html`<tabmq-queue-picture
       class=${hasWorkers ? '' : 'unconsumed'}
@@ -195,14 +200,14 @@ function messageButton(number) {
  * @param {string} why
  * @param {number[]} numbers
  */
-const outside = (why, numbers) =>
+const outsideLine = (why, numbers) =>
   numbers.length
     ? html`<p class="lab-gone" data-gone=${why}>${t(`labQueues.gone.${why}`)} ${numbers.map(messageButton)}</p>`
     : ''
 
 /** @param {QueueScene} scene */
-const unread = ({ state, underWay }) => outside('unread', state === 'frozen' ? underWay : [])
+const unreadLine = ({ state, underWay }) => outsideLine('unread', state === 'frozen' ? underWay : [])
 
 /** @param {QueueScene} scene */
-const gone = ({ gone, jms }) =>
-  Object.entries(gone).map(([why, numbers]) => outside(jms && why === 'unrouted' ? 'unwanted' : why, numbers))
+const goneLines = ({ gone: goneLines, jms }) =>
+  Object.entries(goneLines).map(([why, numbers]) => outsideLine(jms && why === 'unrouted' ? 'unwanted' : why, numbers))

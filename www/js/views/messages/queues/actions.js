@@ -80,9 +80,11 @@ async function remove(ref) {
  * @returns {import('../viewer.js').Action[]}
  */
 export function actionsOn(ref, content, changed) {
-  const from = ref.jms ? diedIn(content) : failedIn(content)
+  const failedQueue = ref.jms ? diedIn(content) : failedIn(content)
   return [
-    ...(from ? [{ name: 'retry-message', label: t('messages.retry'), run: () => retry(ref, from).then(changed) }] : []),
+    ...(failedQueue
+      ? [{ name: 'retry-message', label: t('messages.retry'), run: () => retry(ref, failedQueue).then(changed) }]
+      : []),
     { name: 'move-message', label: t('messages.move'), run: () => move(ref).then(changed) },
     { name: 'delete-message', label: t('topics.delete'), run: () => remove(ref).then(changed), isDangerous: true },
   ]

@@ -28,7 +28,7 @@ class QueueMessages extends MessageBrowser {
     this.queue = ''
     this.jms = false
     /**
-     * Null for a stream, whose messages are the records of its topic.
+     * The ids of the queue's messages. It is null for a stream, whose messages are the records of its topic.
      * @type {import('./api.js').Ids | null}
      */
     this.ids = null

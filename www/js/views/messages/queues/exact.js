@@ -14,7 +14,7 @@ import { ENCODING_HEADER, compressionNamed } from '../compressed.js'
  * @property {string} payload base64; only the beginning, if it has fewer than `payload_bytes`
  * @property {number} payload_bytes
  * @property {boolean} [has_sections] it came over AMQP 1.0, and this is its form for 0-9-1
- * @property {[start: number, end: number]} [text] its place in a body that is a string or binary value of AMQP 1.0
+ * @property {[start: number, end: number]} [text] where the content is, in a body that is an AMQP 1.0 string or binary
  * @property {boolean} [is_binary] that value is a binary
  * @property {string} [json] a whole body that is any other value of AMQP 1.0, or a map or a stream of JMS
  * @typedef {Content & { id: number, state: 'ready' | 'pending' | 'unacked', delivered_before: boolean,
@@ -76,7 +76,7 @@ export function bodyOf(content) {
 const texts = new WeakMap()
 
 /**
- * The body as it is shown, and its whole size. A value loses its encoding.
+ * The body as it is shown, and its full size. An AMQP 1.0 or JMS value is shown without its wire encoding.
  * @param {Content} content
  */
 export function shownBody(content) {
@@ -97,7 +97,7 @@ export const isValue = (content) =>
   ['map', 'stream'].includes(String(headerOf(content, 'x-jms-body')?.[2]))
 
 /**
- * A text as a string value of AMQP 1.0, or bytes as a binary one.
+ * Encodes bytes as an AMQP 1.0 string value, or as a binary value.
  * @param {Uint8Array} text
  */
 export function stringValue(text, isBinary = false) {
@@ -115,7 +115,7 @@ export const isCut = (content) => bodyOf(content).length < content.payload_bytes
  * @param {Content} content
  * @param {string} name
  */
-export const headerOf = ({ headers }, name) => headers?.find(([own]) => own === name)
+export const headerOf = ({ headers }, name) => headers?.find(([headerName]) => headerName === name)
 
 /** @param {Content} content */
 export const compressionIn = ({ properties, headers }) =>
@@ -161,7 +161,7 @@ export const editedText = (type, value) =>
   type === 'array' || type === 'table' ? JSON.stringify(value) : type === 'void' ? '' : textOf(type, value)
 
 /**
- * The reverse of `editedText`; undefined if the text is no value of the type.
+ * The reverse of `editedText`. Returns undefined if the text is not a value of the type.
  * @param {string} type
  * @param {string} given
  */
@@ -215,7 +215,7 @@ const headerBytes = (type, value) =>
  * @returns {import('../filter.js').Row}
  */
 export function rowOf(content, properties) {
-  const { exchange, routing_key, headers, properties: own } = content
+  const { exchange, routing_key, headers, properties: basicProperties } = content
   return {
     key: fromExact(routing_key),
     value: shownBody(content).bytes,
@@ -225,7 +225,7 @@ export function rowOf(content, properties) {
     ),
     properties: Object.fromEntries(properties.map(({ name, text }) => [name, fromExact(text ?? '')])),
     exchange: plain(exchange),
-    timestamp: own.timestamp === undefined ? null : Number(own.timestamp) * 1000,
+    timestamp: basicProperties.timestamp === undefined ? null : Number(basicProperties.timestamp) * 1000,
     texts: [plain(exchange)],
   }
 }
@@ -236,7 +236,7 @@ export function rowOf(content, properties) {
  * The entries of `x-death`, the latest first. A client may send anything under this name.
  * @param {Content} content
  */
-function entriesOf(content) {
+function deathEntriesOf(content) {
   const [, type, entries] = headerOf(content, 'x-death') ?? []
   if (type !== 'array') return []
   return /** @type {[string, Header[]][]} */ (entries)
@@ -250,7 +250,7 @@ function entriesOf(content) {
  * @returns {Death[]}
  */
 export const deathsOf = (content) =>
-  entriesOf(content).map(({ queue, reason, count, time }) => ({
+  deathEntriesOf(content).map(({ queue, reason, count, time }) => ({
     queue: String(queue),
     reason: String(reason),
     count: Number(count) || 1,
@@ -258,36 +258,36 @@ export const deathsOf = (content) =>
   }))
 
 /**
- * True if a message has only waited for its next attempt. It has lost its expiration, so it would never leave that
- * queue again.
+ * True if this death only ended a message's delay in a retry queue. Dead-lettering removed its expiration, so if it
+ * were sent back to that queue, it would never leave again.
  * @param {Record<string, unknown>} death
  */
-const isWait = (death) =>
+const isRetryDelay = (death) =>
   death.reason === 'expired' && 'original-expiration' in death && String(death.queue).endsWith('.retry')
 
 /**
- * True if a retry would leave it in a retry queue, as with the dead letters of 0.5.0's services.
+ * True if a retry would leave the message stuck in a retry queue, as with the dead letters of 0.5.0's services.
  * @param {Content} content
  */
-export const wouldStrand = (content) => entriesOf(content).slice(0, 1).some(isWait)
+export const wouldStrand = (content) => deathEntriesOf(content).slice(0, 1).some(isRetryDelay)
 
 /**
  * The queue to which a retry returns a dead letter of AMQP.
  * @param {Content} content
  */
 export function failedIn(content) {
-  const [latest] = entriesOf(content)
-  return latest && !isWait(latest) ? String(latest.queue) : undefined
+  const [latest] = deathEntriesOf(content)
+  return latest && !isRetryDelay(latest) ? String(latest.queue) : undefined
 }
 
 /**
- * A dead letter of AMQP as it was first published, without what its deaths have added. Null for any other message.
+ * A dead letter of AMQP as it was first published, without the death headers. Returns null for any other message.
  * @param {Content} content
  * @returns {Content | null}
  */
 export function beforeDeaths(content) {
   if (!failedIn(content)) return null
-  const { exchange, 'routing-keys': keys } = entriesOf(content).findLast((death) => !isWait(death)) ?? {}
+  const { exchange, 'routing-keys': keys } = deathEntriesOf(content).findLast((death) => !isRetryDelay(death)) ?? {}
   const key = Array.isArray(keys) && Array.isArray(keys[0]) ? keys[0][1] : null
   if (typeof exchange !== 'string' || typeof key !== 'string') return null
   const headers = content.headers?.filter(([name]) => !/^x-(death$|(first|last)-death-)/.test(plain(name))) ?? null

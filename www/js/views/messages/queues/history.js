@@ -23,7 +23,7 @@ const REASONS = ['rejected', 'expired', 'maxlen', 'delivery_limit']
 const DROPS = [...REASONS, 'purged', 'deleted', 'refused', 'cycle']
 
 /**
- * As the recording has it: the client's end of an address, or a name without this tab's suffix.
+ * Shortens a name as the recording does: to the client's end of an address, or to the name without this tab's suffix.
  * @param {string} name
  */
 export function shortName(name) {
@@ -37,7 +37,7 @@ export const clientName = (client) =>
   !client ? t('messages.aClient') : client.protocol ? client.name : t('messages.managementApi')
 
 /**
- * A subscription's queue has a generated name.
+ * A queue's name for the user. For a subscription, whose queue has a generated name, it is the subscription's name.
  * @param {string} queue
  * @param {QueueRef} [ref]
  */
@@ -53,16 +53,16 @@ export function queueLabel(queue, ref) {
  */
 export async function relatedTo(vhost, id) {
   const ids = new Set([id])
-  const found = /** @type {Recorded[]} */ ([])
+  const related = /** @type {Recorded[]} */ ([])
   for (const next of ids) {
-    if (found.length === RELATED_MAX) break
+    if (related.length === RELATED_MAX) break
     const message = await traffic.find(vhost, next)
     if (!message) continue
-    found.push(message)
+    related.push(message)
     if (typeof message.origin?.cause === 'number' && next <= id) ids.add(message.origin.cause)
     for (const step of message.steps) if (step.type === 'became' && next >= id) ids.add(step.message)
   }
-  return found.sort((a, b) => a.id - b.id)
+  return related.sort((a, b) => a.id - b.id)
 }
 
 /**
@@ -74,18 +74,20 @@ export async function relatedTo(vhost, id) {
 export function historyOfAll(related, content, ref) {
   // The sort is stable, so within one ms a message's end comes before the beginning of its successor.
   const steps = related.flatMap((one) => stepsOf(one, ref)).sort((a, b) => (a.at ?? 0) - (b.at ?? 0))
+
   const gaps = new Set(related.flatMap((one) => historyOf(one).gaps))
   const [first] = related
   if (first && first.origin?.cause !== null) gaps.add('beginning')
   if (related.length === RELATED_MAX) gaps.add('steps')
+
   const isKnownFromStart = first && !gaps.has('beginning')
-  const before = isKnownFromStart || !content ? [] : toldBy(first?.content ?? content)
+  const before = isKnownFromStart || !content ? [] : stepsFromDeathHeaders(first?.content ?? content)
   const notes = first ? [...gaps].map((gap) => t(`messages.gap.${gap}`)) : [t('messages.notRecorded')]
   return { steps: [...before, ...steps], notes }
 }
 
 /**
- * A message as a part of the trace of the open one.
+ * Describes a message as one hop in the trace of the open message.
  * @param {Recorded} message
  * @param {QueueRef} ref
  * @returns {import('../trace.js').Hop}
@@ -111,7 +113,7 @@ export function hopOf(message, ref) {
  * @param {import('./exact.js').Content} content
  * @returns {Step[]}
  */
-function toldBy(content) {
+function stepsFromDeathHeaders(content) {
   const from = diedIn(content)
   if (from) return [{ kind: 'death', text: t('messages.diedIn', { destination: from }), isBad: true }]
   return deathsOf(content)
@@ -132,8 +134,9 @@ function stepsOf(message, ref) {
   /** @type {Step[]} */
   const all = []
   if (origin?.from_topic) all.push({ kind: 'sent', at: origin.at, text: t('messages.step.fromTopic') })
-  else if (origin?.cause === null) all.push({ kind: 'sent', at: origin.at, text: sending(message, Boolean(ref.jms)) })
-  if (origin) all.push({ at: origin.at, ...routing(message, origin, ref) })
+  else if (origin?.cause === null)
+    all.push({ kind: 'sent', at: origin.at, text: describeSend(message, Boolean(ref.jms)) })
+  if (origin) all.push({ at: origin.at, ...routingStep(message, origin, ref) })
   steps.forEach((step, index) => {
     const isMove = isMoved(step, message)
     const text = isMove ? t('messages.step.moved') : sentenceOf(step, steps.slice(0, index), ref)
@@ -144,7 +147,7 @@ function stepsOf(message, ref) {
 }
 
 /**
- * True if a step has made a new message, although this one was neither dead-lettered nor due.
+ * True if a step moved the message: it made a new one, although this one was neither dead-lettered nor scheduled.
  * @param {Recorded['steps'][number]} step
  * @param {Recorded} message
  */
@@ -155,7 +158,7 @@ const isMoved = (step, { origin, steps }) =>
  * @param {Recorded} message
  * @param {boolean} jms
  */
-function sending({ origin, content }, jms) {
+function describeSend({ origin, content }, jms) {
   const name = clientName(origin?.sender ?? null)
   if (!content) return t('messages.step.sent', { name })
   if (jms) return t('messages.step.sentTo', { name, destination: destinationOf(content) })
@@ -171,17 +174,17 @@ function sending({ origin, content }, jms) {
  * @param {QueueRef} ref
  * @returns {Step}
  */
-function routing({ content }, { queues: named, queue_count: count, exchanges: all, delayed }, ref) {
+function routingStep({ content }, { queues: queueNames, queue_count: count, exchanges: exchangeNames, delayed }, ref) {
   const { jms } = ref
-  const exchanges = all.filter(Boolean).map(exchangeName).join(' → ')
-  const queues = named.map((one) => queueLabel(one, ref)).join(', ') + (count > named.length ? ', …' : '')
+  const exchanges = exchangeNames.filter(Boolean).map(exchangeName).join(' → ')
+  const queues = queueNames.map((one) => queueLabel(one, ref)).join(', ') + (count > queueNames.length ? ', …' : '')
   if (delayed) return { kind: 'scheduled', text: t('messages.step.scheduled') }
   if (count === 0) {
     const key = content ? plain(content.routing_key) : '?'
     const why = jms ? 'noSubscription' : exchanges ? 'unroutable' : 'noQueue'
     return { kind: 'unroutable', isBad: true, text: t(`messages.step.${why}`, { exchanges, key }) }
   }
-  const isLabelled = count === 1 && ref.labelOf?.(named[0])
+  const isLabelled = count === 1 && ref.labelOf?.(queueNames[0])
   const how = isLabelled ? 'wentTo' : !exchanges ? 'queued' : jms ? 'copied' : 'routed'
   return { kind: 'routed', text: t(`messages.step.${how}`, { exchanges, queues, count }) }
 }
@@ -218,7 +221,7 @@ function sentenceOf(step, before, ref) {
 }
 
 /**
- * How a message stands in each of its queues, or in one.
+ * A message's distinct outcomes in all its queues, or in the queue `only`.
  * @param {Recorded} message
  * @param {string} [only]
  * @returns {Outcome[]}
@@ -233,14 +236,17 @@ export function outcomesOf(message, only) {
     else if (step.type === 'dropped') outcomes.set(step.queue, step.reason === 'expired' ? 'expired' : 'dropped')
     else outcomes.set(step.queue, step.type === 'requeued' ? 'queued' : step.type)
   }
-  // A move does not name its queue, so that is known only if the message waited in one.
+
+  // A move does not name its source queue, so that is known only if the message waited in exactly one.
   const waiting = [...outcomes].filter(([, outcome]) => outcome === 'queued')
   if (steps.some((step) => isMoved(step, message)))
     for (const [queue] of waiting) outcomes.set(queue, waiting.length === 1 ? 'moved' : 'unknown')
+
   const hasBecome = steps.some(({ type }) => type === 'became')
   if (!only && origin?.delayed) return hasBecome ? ['moved'] : ['scheduled']
   if (!only && origin?.queue_count === 0) return ['unroutable']
+
   const isOpenEnded = historyOf(message).gaps.some((gap) => gap !== 'beginning')
-  const own = [...outcomes].flatMap(([queue, outcome]) => (queue === (only ?? queue) ? [outcome] : []))
-  return [...new Set(own.map((one) => (isOpenEnded && (one === 'queued' || one === 'unacked') ? 'unknown' : one)))]
+  const selected = [...outcomes].flatMap(([queue, outcome]) => (queue === (only ?? queue) ? [outcome] : []))
+  return [...new Set(selected.map((one) => (isOpenEnded && (one === 'queued' || one === 'unacked') ? 'unknown' : one)))]
 }

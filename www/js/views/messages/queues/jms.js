@@ -13,7 +13,7 @@ const CLASSES = {
 }
 
 /**
- * True for a header that is no property of JMS.
+ * True for a header that holds JMS's own data, and so is not one of the message's properties.
  * @param {import('./exact.js').Header} header
  */
 export const isReserved = ([name]) => plain(name).startsWith('x-jms-')
@@ -34,7 +34,7 @@ export function headerText(content, name) {
 const qualified = (name, kind) => (/^(temp-)?(queue|topic):\/\//.test(name) ? name : `${kind}://${name}`)
 
 /**
- * Such as `queue://orders`.
+ * A message's destination, such as `queue://orders`.
  * @param {Content} content
  */
 export const destinationOf = ({ exchange, routing_key }) => qualified(plain(routing_key), exchange ? 'topic' : 'queue')
@@ -49,7 +49,7 @@ export function diedIn(content) {
 }
 
 /**
- * '' for a message of another protocol.
+ * A message's JMS class, such as `TextMessage`, or '' for a message of another protocol.
  * @param {Content} content
  */
 export function classOf(content) {

@@ -34,7 +34,8 @@ const TABLE_MAX = 32
 const carrierOf = (content) => rowOf(content, fieldsOf(content, { id: 0 }))
 
 /**
- * A column for each entry of `x-death`. A client may send anything under this name.
+ * Makes a table with a column for each entry of `x-death`. Returns undefined if the entries are too many or are not
+ * tables, since a client may send anything under this name.
  * @param {[string, import('./exact.js').Header[]][]} entries
  */
 function deathTable(entries) {
@@ -44,7 +45,7 @@ function deathTable(entries) {
   return [...names].map((name) => [
     name,
     ...entries.map(([, fields]) => {
-      const [, type, value] = fields.find(([own]) => plain(own) === name) ?? []
+      const [, type, value] = fields.find(([fieldName]) => plain(fieldName) === name) ?? []
       return !type ? '–' : type === 'timestamp' ? timeOf(Number(value) * 1000) : textOf(type, value)
     }),
   ])
@@ -55,7 +56,7 @@ class QueueMessage extends View {
   static properties = { ref: { attribute: false } }
 
   /**
-   * It stays when the message leaves its queue.
+   * The message's content. It is kept after the message has left its queue.
    * @type {Content | undefined}
    */
   #content
@@ -69,7 +70,7 @@ class QueueMessage extends View {
   constructor() {
     super()
     /**
-     * It must not change.
+     * The reference to the shown message. It must not change once it is set.
      * @type {import('../open.js').QueueRef}
      */
     this.ref = { vhost: '/', id: 0 }
@@ -86,25 +87,27 @@ class QueueMessage extends View {
   }
 
   async #load() {
-    const { vhost, id, queue: named } = this.ref
+    const { vhost, id, queue: namedQueue } = this.ref
     const related = await relatedTo(vhost, id)
-    const own = related.find((one) => one.id === id)
+    const recorded = related.find((one) => one.id === id)
+
     /** @type {MessageLocation | undefined} */
     let place
-    for (const queue of named ? [named] : (own?.origin?.queues.slice(0, QUEUES_TRIED) ?? [])) {
-      const found = await readOne(vhost, queue, id, this.#isFromQueue ? 0 : BODY_BYTES_MAX)
-      if (!found) continue
-      if (!this.#isFromQueue) [this.#content, this.#isFromQueue] = [found, true]
-      place = { queue, state: found.state, wasDelivered: found.delivered_before }
+    for (const queue of namedQueue ? [namedQueue] : (recorded?.origin?.queues.slice(0, QUEUES_TRIED) ?? [])) {
+      const queued = await readOne(vhost, queue, id, this.#isFromQueue ? 0 : BODY_BYTES_MAX)
+      if (!queued) continue
+      if (!this.#isFromQueue) [this.#content, this.#isFromQueue] = [queued, true]
+      place = { queue, state: queued.state, wasDelivered: queued.delivered_before }
       break
     }
-    this.#content ??= own?.content ?? undefined
-    if (this.#poll.value && this.#poll.value.place?.state !== place?.state) this.#tellChange()
+
+    this.#content ??= recorded?.content ?? undefined
+    if (this.#poll.value && this.#poll.value.place?.state !== place?.state) this.#dispatchQueueChanged()
     return { related, place }
   }
 
-  /** Lets the list beside it follow at once. */
-  #tellChange() {
+  /** Lets the list next to the viewer refresh at once. */
+  #dispatchQueueChanged() {
     this.dispatchEvent(new CustomEvent('queue-changed', { bubbles: true }))
   }
 
@@ -134,20 +137,21 @@ class QueueMessage extends View {
   }
 
   /**
-   * @param {Content} own
+   * @param {Content} shownContent
    * @param {import('./history.js').Recorded[]} related
    */
-  #traceOf(own, related) {
-    const trace = (this.#trace ??= new Trace(carrierOf(own)))
+  #traceOf(shownContent, related) {
+    const trace = (this.#trace ??= new Trace(carrierOf(shownContent)))
     if (!trace.id) return undefined
     for (const one of [...related, ...traffic.recent()]) {
       const { id, vhost, content } = one
       if (content && vhost === this.ref.vhost) trace.offer(id, one, () => carrierOf(content))
     }
-    // A message that has left the recording may have gone on unseen.
+
+    // Mark the messages that the recording has dropped, because they may have had further steps.
     const current = new Set([...related, ...traffic.recent()].map(({ id }) => id))
-    const found = [...trace.found.values()].sort((a, b) => a.id - b.id)
-    const hops = found.map((one) => hopOf(current.has(one.id) ? one : { ...one, isForgotten: true }, this.ref))
+    const traced = [...trace.found.values()].sort((a, b) => a.id - b.id)
+    const hops = traced.map((one) => hopOf(current.has(one.id) ? one : { ...one, isForgotten: true }, this.ref))
     return { id: trace.id, isFull: trace.isFull, hops }
   }
 
@@ -166,6 +170,7 @@ class QueueMessage extends View {
         type: type === 'longstr' || type === 'void' ? '' : typeName(type),
         table: name === 'x-death' && type === 'array' && Array.isArray(value) ? deathTable(value) : undefined,
       }))
+
     const address = [
       ...(ref.vhost === '/' ? [] : [{ name: 'vhost', text: ref.vhost }]),
       { name: 'exchange', text: exchangeName(plain(content.exchange)) },
@@ -173,15 +178,17 @@ class QueueMessage extends View {
     ]
     const fields = [...(ref.jms ? [] : address), ...fieldsOf(content, ref)]
     const label = [t('messages.body'), ref.jms && classOf(content)].filter(Boolean).join(' · ')
-    const own = this.#poll.value?.related.find(({ id }) => id === ref.id)
-    const queues = queuesOf(own, ref.queue)
+
+    const recorded = this.#poll.value?.related.find(({ id }) => id === ref.id)
+    const queues = queuesOf(recorded, ref.queue)
     const resend = async () => {
-      const whole = isCut(content) && place && (await readOne(ref.vhost, place.queue, ref.id).catch(() => undefined))
-      return resendMessage({ ...ref, queues }, whole || content)
+      const fullContent =
+        isCut(content) && place && (await readOne(ref.vhost, place.queue, ref.id).catch(() => undefined))
+      return resendMessage({ ...ref, queues }, fullContent || content)
     }
     const changed = () => {
       this.#poll.refresh()
-      this.#tellChange()
+      this.#dispatchQueueChanged()
     }
     return {
       notes: isCut(content) && !this.#isFromQueue ? [t('messages.recordedPartly')] : [],

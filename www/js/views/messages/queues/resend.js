@@ -35,15 +35,15 @@ const JMS_FIELDS = {
   type: 'JMSType',
 }
 const JMS_TYPES = ['longstr', 'bool', 'long', 'signedint', 'short', 'byte', 'double', 'float']
-/** What describes the first sending of a message of JMS, and not the message. */
-const OF_ONE_SENDING = ['x-jms-timestamp', 'x-jms-expiration', 'x-jms-due', 'x-jms-original-destination']
+/** The JMS headers that describe one sending of a message, and so are not copied to the next. */
+const PER_SEND_HEADERS = ['x-jms-timestamp', 'x-jms-expiration', 'x-jms-due', 'x-jms-original-destination']
 
 /**
- * Throws what is wrong.
+ * Parses a value of an AMQP type. Throws an error with a message for the user if the text is invalid.
  * @param {string} type
  * @param {string} text
  */
-function parsed(type, text) {
+function parseValue(type, text) {
   const value = valueOf(type, text)
   if (value !== undefined) return value
   if (Object.hasOwn(INTEGERS, type)) {
@@ -67,7 +67,7 @@ const tooLong = (text) =>
 export function jmsHeaders(content) {
   const [sentAt, expiresAt] = ['timestamp', 'expiration'].map((name) => Number(headerText(content, `x-jms-${name}`)))
   const kept = (content.headers ?? []).filter(
-    (header) => isReserved(header) && !OF_ONE_SENDING.includes(plain(header[0])),
+    (header) => isReserved(header) && !PER_SEND_HEADERS.includes(plain(header[0])),
   )
   if (!(sentAt > 0 && expiresAt > sentAt)) return kept
   return [
@@ -91,11 +91,13 @@ export async function resendMessage(place, original) {
     payload: '',
     payload_bytes: 0,
   }
-  // Sent as it is, a dead letter would go straight back to the dead-letter queue.
+
+  // Restore a dead letter's first route. Sent as it is, it would go straight back to the dead-letter queue.
   const content = (!jms && beforeDeaths(shown)) || shown
   const part = { name: 'value', label: t('messages.body'), ...storedBody(place, content) }
   const body = original ? await Data.of(part) : new Data(part)
   if (!original) body.encoder.preferred = [`${queues[0]}-value`]
+
   const names = jms ? ['delivery_mode', ...Object.keys(JMS_FIELDS)] : AMQP_PROPERTIES
   const [, kind = 'queue', name = ''] = /^([\w-]+):\/\/(.*)$/s.exec(diedIn(content) || destinationOf(content)) ?? []
   /** @type {Record<string, string>} */
@@ -103,6 +105,7 @@ export async function resendMessage(place, original) {
     ...Object.fromEntries(names.map((name) => [name, plain(content.properties[name] ?? '')])),
     ...(jms ? { kind, name } : { exchange: plain(content.exchange), key: plain(content.routing_key) }),
   }
+
   const rows = (content.headers ?? [])
     .filter((header) => !jms || !isReserved(header))
     .map((original) => ({
@@ -112,20 +115,21 @@ export async function resendMessage(place, original) {
       original,
     }))
   const types = TYPES.filter((type) => !jms || JMS_TYPES.includes(type) || rows.some((row) => row.type === type))
+
   /** @type {(name: string) => import('../../../kit/field.js').Rule} */
-  const ruleOf = (name) => (text, now) => {
+  const ruleOf = (name) => (text, current) => {
     if (text === values[name] || text === '') return ''
     if (!Object.hasOwn(NUMBERS, name)) return tooLong(text)
-    return wholeNumber(0, name === 'timestamp' ? Number.MAX_SAFE_INTEGER : jms ? 9 : 255)(text, now)
+    return wholeNumber(0, name === 'timestamp' ? Number.MAX_SAFE_INTEGER : jms ? 9 : 255)(text, current)
   }
 
-  /** @param {Record<string, string>} now */
-  function propertiesOf(now) {
+  /** @param {Record<string, string>} current */
+  function propertiesOf(current) {
     const properties = { ...content.properties }
-    for (const name of names.filter((name) => now[name] !== values[name])) {
-      if (now[name] === '') delete properties[name]
-      else if (!Object.hasOwn(NUMBERS, name)) properties[name] = now[name]
-      else properties[name] = /** @type {string | number} */ (parsed(NUMBERS[name], String(Number(now[name]))))
+    for (const name of names.filter((name) => current[name] !== values[name])) {
+      if (current[name] === '') delete properties[name]
+      else if (!Object.hasOwn(NUMBERS, name)) properties[name] = current[name]
+      else properties[name] = /** @type {string | number} */ (parseValue(NUMBERS[name], String(Number(current[name]))))
     }
     return properties
   }
@@ -164,7 +168,7 @@ export async function resendMessage(place, original) {
       label: t(jms ? 'messages.properties' : 'records.headers'),
       rows,
       types: types.map((value) => ({ value, label: typeName(value) })),
-      parse: (name, type, text) => /** @type {Header} */ ([name, type, parsed(type, text)]),
+      parse: (name, type, text) => /** @type {Header} */ ([name, type, parseValue(type, text)]),
       renamed: ([, type, value], name) => /** @type {Header} */ ([name, type, value]),
     },
     fields: (form, headers) =>
@@ -177,37 +181,43 @@ export async function resendMessage(place, original) {
           <summary>${t(jms ? 'records.headers' : 'messages.properties')}</summary>
           <div class="row">${names.map((name) => property(form, name))}</div>
         </details>`,
-    async send(now, own) {
-      const bytes = body.bytes(now) ?? new Uint8Array()
+    async send(current, userHeaders) {
+      const bytes = body.bytes(current) ?? new Uint8Array()
       const isEdited = bytes !== part.bytes
+
       // Encoded JSON is a BytesMessage, whatever the original was.
-      const kind = body.encoder.hasOtherSchema ? 'bytes' : content.json && isEdited && 'text'
+      const bodyKind = body.encoder.hasOtherSchema ? 'bytes' : content.json && isEdited && 'text'
       /** @type {Header[]} */
-      const kinds = kind ? [['x-jms-body', 'longstr', kind]] : []
-      const reserved = jms ? [...jmsHeaders(content).filter(([name]) => name !== kinds[0]?.[0]), ...kinds] : []
-      // RabbitMQ's view has the kind among the other headers.
-      if (kind && !jms) own = own.map((one) => (one[0] === 'x-jms-body' ? kinds[0] : one))
-      // A message without a body would lose the new one.
+      const bodyKindHeaders = bodyKind ? [['x-jms-body', 'longstr', bodyKind]] : []
+      const reserved = jms
+        ? [...jmsHeaders(content).filter(([name]) => name !== bodyKindHeaders[0]?.[0]), ...bodyKindHeaders]
+        : []
+      // For RabbitMQ, the form lists the body's kind among the user's headers, so replace it there.
+      if (bodyKind && !jms) userHeaders = userHeaders.map((one) => (one[0] === 'x-jms-body' ? bodyKindHeaders[0] : one))
+      // If the header still said that the message has no body, the new body would be lost.
       const isBodiless = (/** @type {Header} */ [name, , kind]) =>
         name === 'x-jms-body' && bytes.length > 0 && (kind === 'none' || kind === 'no-text')
       const headers = [
-        ...own,
+        ...userHeaders,
         ...reserved.map((one) => (isBodiless(one) ? /** @type {Header} */ ([one[0], one[1], 'text']) : one)),
       ]
-      const properties = propertiesOf(now)
+
+      const properties = propertiesOf(current)
       const isValue = (content.text || content.json) && properties.type === 'amqp-1.0'
-      if (kind === 'text' && properties.content_type === content.properties.content_type) delete properties.content_type
+      if (bodyKind === 'text' && properties.content_type === content.properties.content_type)
+        delete properties.content_type
       const edited = isValue ? stringValue(bytes, content.is_binary || body.encoder.isOn) : bytes
-      const isSame = !isEdited && (!content.text || isValue)
+      const keepsOriginalBody = !isEdited && (!content.text || isValue)
+
       const { routed } = await publish(vhost, {
-        exchange: now.exchange === values.exchange ? content.exchange : now.exchange,
-        routing_key: now.key === values.key ? content.routing_key : now.key,
-        ...(jms && { destination: `${now.kind}://${now.name}` }),
+        exchange: current.exchange === values.exchange ? content.exchange : current.exchange,
+        routing_key: current.key === values.key ? content.routing_key : current.key,
+        ...(jms && { destination: `${current.kind}://${current.name}` }),
         properties,
         headers: headers.length || content.headers ? headers : null,
-        payload: toBase64(isSame ? bodyOf(content) : edited),
+        payload: toBase64(keepsOriginalBody ? bodyOf(content) : edited),
       })
-      if (jms) return { text: t('messages.resentTo', { destination: `${now.kind}://${now.name}` }) }
+      if (jms) return { text: t('messages.resentTo', { destination: `${current.kind}://${current.name}` }) }
       return { text: t(routed ? 'messages.resent' : 'messages.resentUnroutable'), isBad: !routed }
     },
   })

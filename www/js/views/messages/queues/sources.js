@@ -26,8 +26,9 @@ import { QUEUE_FILES } from './lines.js'
 
 /** The most messages of a queue that are listed. */
 const LISTED_MAX = 2_000_000
-/** Outcomes that are marked as a warning, and those after which a message is still in its queue. */
+/** The outcomes that are shown as a warning. */
 const BAD = ['unroutable', 'deadLettered', 'dropped', 'expired']
+/** The outcomes after which a message is still in its queue. */
 const PENDING = ['queued', 'unacked', 'unknown']
 
 /**
@@ -53,13 +54,18 @@ function bodyCell(columns, place, content, jms, tags = '') {
   const count = content.headers?.filter((header) => !jms || !isReserved(header)).length
   const title = t(jms ? 'messages.propertyCount' : 'records.headerCount', { count })
   // A job with attachments begins with a line of JSON.
-  const end = content.properties.content_type === 'application/vnd.tabmq.job' ? bodyOf(content).indexOf(0x0a) : -1
-  const whole = shownBody(content)
+  const jsonLineEnd =
+    content.properties.content_type === 'application/vnd.tabmq.job' ? bodyOf(content).indexOf(0x0a) : -1
+
+  const rawBody = shownBody(content)
   const stored = storedBody(place, content)
   const decoded = mayBeEncoded(stored) ? queuePreview(place, content.payload, content) : undefined
-  const shown = decoded?.bytes ? decoded : inflatedStart(whole.bytes, stored.compression, isCut(content))
+  const shown = decoded?.bytes ? decoded : inflatedStart(rawBody.bytes, stored.compression, isCut(content))
   const [body, size] =
-    end < 0 ? [shown?.bytes ?? whole.bytes, shown?.size ?? whole.size] : [bodyOf(content).subarray(0, end), end]
+    jsonLineEnd < 0
+      ? [shown?.bytes ?? rawBody.bytes, shown?.size ?? rawBody.size]
+      : [bodyOf(content).subarray(0, jsonLineEnd), jsonLineEnd]
+
   return html`<span class="body"
     >${columns.cells(jsonOf(body, size))}${tags}${schemaTag(decoded)}${count ? html`<b class="tag" title=${title}>+${count}</b> ` : ''}${columns.text('value', preview(body, size) ?? '')}</span
   >`
@@ -80,20 +86,20 @@ function outcomeCell(outcomes) {
 
 /**
  * @param {Columns} columns
- * @param {string} look
+ * @param {string} className
  * @param {string[]} labels of the columns before the body
  */
-const head = (columns, look, labels) =>
-  html`<div class="record-row record-head ${look}" aria-hidden="true">
+const head = (columns, className, labels) =>
+  html`<div class="record-row record-head ${className}" aria-hidden="true">
     ${labels.map((label) => html`<span>${label}</span>`)}${columns.head(t('messages.body'))}
   </div>`
 
 /**
- * True if the sender or a receiver of a message is a client of that kind.
+ * True if the sender or a receiver of a message is a JMS client, or with `jms` false, one of RabbitMQ.
  * @param {Recorded} message
  * @param {boolean} jms
  */
-const isOf = (message, jms) =>
+const involvesClientKind = (message, jms) =>
   message.jms === jms ||
   message.steps.some((step) => step.type === 'delivered' && step.client.protocol && isJms(step.client) === jms)
 
@@ -118,7 +124,7 @@ export class QueueSource extends IdSource {
   #listed = null
   /** @type {Map<number, string | null>} */
   #holders = new Map()
-  #missing = 0
+  #unlistedCount = 0
 
   /**
    * @param {{ vhost: string, queue: string, jms: boolean }} queue
@@ -137,15 +143,18 @@ export class QueueSource extends IdSource {
     const before = this.#listed
     this.#listed = listed
     if (before && !this.failure && isSame(before, listed)) return
+
     const { ready, unacked, ready_count, unacked_count } = listed
     const hasReady = this.#state !== 'unacked'
     const hasUnacked = this.#state !== 'ready'
     const changed = [...this.#holders.keys(), ...unacked.map(([id]) => id)]
     this.#holders = new Map(unacked)
+
     const ids = hasUnacked ? unacked.map(([id]) => id) : []
+    // `ready` holds runs of consecutive ids, each as its first id and its length.
     for (let run = 0; hasReady && run < ready.length; run += 2)
       for (let at = 0; at < ready[run + 1] && ids.length < LISTED_MAX; at++) ids.push(ready[run] + at)
-    this.#missing = (hasReady ? ready_count : 0) + (hasUnacked ? unacked_count : 0) - ids.length
+    this.#unlistedCount = (hasReady ? ready_count : 0) + (hasUnacked ? unacked_count : 0) - ids.length
     this.setIds(ids, changed)
   }
 
@@ -181,7 +190,9 @@ export class QueueSource extends IdSource {
       count: number(this.ids.length),
       empty: t(`messages.empty.${this.#state}`),
       note:
-        this.#missing > 0 ? html`<p class="note warn">${t('messages.notListed', { count: this.#missing })}</p>` : '',
+        this.#unlistedCount > 0
+          ? html`<p class="note warn">${t('messages.notListed', { count: this.#unlistedCount })}</p>`
+          : '',
       columns: head(this.columns, 'queued', [t('messages.state'), t(jms ? 'messages.group' : 'messages.routingKey')]),
       line: (message) => this.#line(message),
       refOf: (id) => ({ ...this.#queue, id }),
@@ -194,9 +205,9 @@ export class QueueSource extends IdSource {
     const { jms } = this.#queue
     const holder = this.#holders.get(message.id)
     const state = this.#holders.has(message.id) ? 'unacked' : message.state === 'pending' ? 'pending' : 'ready'
-    const from = jms ? diedIn(message) : failedIn(message)
+    const failedQueue = jms ? diedIn(message) : failedIn(message)
     const tags = [
-      from ? tag(t('messages.deadLetter'), true) : '',
+      failedQueue ? tag(t('messages.deadLetter'), true) : '',
       message.delivered_before ? html`<b class="tag" title=${t('messages.now.deliveredBefore')}>↻</b> ` : '',
     ]
     const text = t(`messages.state.${state}`) + (holder ? ` · ${shortName(holder)}` : '')
@@ -227,22 +238,25 @@ export class RecentSource extends IdSource {
   }
 
   watch() {
-    this.#take()
-    return traffic.watch(() => this.#take())
+    this.#refresh()
+    return traffic.watch(() => this.#refresh())
   }
 
-  #take() {
+  #refresh() {
     const { jms, vhost, queue } = this.#scope
     const isListed = (/** @type {Recorded} */ message) =>
       queue
         ? message.vhost === vhost && outcomesOf(message, queue).some((outcome) => !PENDING.includes(outcome))
-        : isOf(message, jms) && !plain(message.content?.routing_key ?? '').startsWith('ActiveMQ.Advisory.')
+        : involvesClientKind(message, jms) &&
+          !plain(message.content?.routing_key ?? '').startsWith('ActiveMQ.Advisory.')
+
     const before = this.#messages
     const all = traffic.recent().filter(isListed)
     const changed = all.filter(({ id, steps }) => before.get(id)?.steps.length !== steps.length).map(({ id }) => id)
     if (this.isLive || !before.size) this.#messages = new Map(all.map((message) => [message.id, message]))
     else
       this.#messages = new Map([...this.ids.flatMap((id) => before.get(id) ?? []), ...all].map((one) => [one.id, one]))
+
     if (changed.length || !all.length || all.length !== before.size)
       this.setIds(all.map(({ id }) => id).reverse(), changed)
   }
@@ -253,15 +267,15 @@ export class RecentSource extends IdSource {
   }
 
   /**
-   * The list has only the beginning of a large body.
+   * The list has only the beginning of a large body, so `isWhole` fetches the rest from the recorded traffic.
    * @param {number[]} ids
    * @param {boolean} isWhole
    */
   async read(ids, isWhole) {
-    const whole = async (/** @type {Recorded} */ message) =>
+    const withFullBody = async (/** @type {Recorded} */ message) =>
       (isWhole && message.content && isCut(message.content) && (await traffic.find(message.vhost, message.id))) ||
       message
-    const messages = await Promise.all(ids.flatMap((id) => this.#messages.get(id) ?? []).map(whole))
+    const messages = await Promise.all(ids.flatMap((id) => this.#messages.get(id) ?? []).map(withFullBody))
     return new Map(messages.map((message) => [message.id, message]))
   }
 

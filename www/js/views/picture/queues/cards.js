@@ -30,7 +30,7 @@ export { exchangeName }
 
 /** The most keys that are drawn before a queue or an exchange. */
 export const KEYS_MAX = 4
-/** More messages than these fit no row. */
+/** No row has room for more messages than this. */
 const ROW_MAX = 24
 
 /**
@@ -85,15 +85,15 @@ function card({ picks, selected, flights }, selection, { name, title, state = 'r
  * @param {Message[]} [done] the newest first; a queue has none
  */
 function row({ flights, vhost, scene, caption, decoded }, label, queue, messages, done) {
-  const past = done?.toReversed() ?? []
-  const all = [...past, ...messages.slice(0, ROW_MAX)]
+  const completed = done?.toReversed() ?? []
+  const all = [...completed, ...messages.slice(0, ROW_MAX)]
   const labelOf = (/** @type {string} */ name) => (isGenerated(name) ? queueLabel(scene, name) : undefined)
   /**
    * @param {Message} message
    * @param {number} at
    */
   const cell = ({ id, text, routing_key, delivered_before: isAgain, pending, group, properties }, at) => {
-    const isDone = at < past.length
+    const isDone = at < completed.length
     const isUnderWay = flights.isUnderWay(id, queue)
     const shown = caption(decoded(queue, { id, text }) ?? '…')
     const title = [
@@ -104,9 +104,9 @@ function row({ flights, vhost, scene, caption, decoded }, label, queue, messages
       pending && t('queues.notStored'),
     ]
     const sign = isDone ? '✓ ' : isAgain ? '↻ ' : ''
-    const kinds = { done: isDone, redelivered: isAgain, pending, 'under-way': isUnderWay }
+    const classes = { done: isDone, redelivered: isAgain, pending, 'under-way': isUnderWay }
     return html`<li
-      class=${Object.entries(kinds)
+      class=${Object.entries(classes)
         .flatMap(([kind, is]) => (is ? kind : []))
         .join(' ')}
       title=${title.filter(Boolean).join(', ') || nothing}
@@ -152,7 +152,7 @@ export function producerCard(drawing, producer) {
       facts: facts([
         everyMs && t('queues.every', { time: duration(everyMs) }),
         sent && t('picture.count.sent', { count: sent }),
-        // One is under way after each send.
+        // Right after each send, one message is unconfirmed, so only more than one is worth showing.
         Number(unconfirmed) > 1 && t('queues.unconfirmed', { count: unconfirmed }),
       ]),
     },
@@ -193,7 +193,7 @@ function bindingText({ jms, exchanges }, binding) {
  * The keys of the bindings that lead to one card.
  * @param {Drawing} drawing
  * @param {Binding[]} bindings
- * @param {string} home the exchange beside which the card stands
+ * @param {string} home the exchange beside which the card stands, which the keys therefore need not name
  */
 export function keys({ picks, selected, scene }, bindings, home) {
   const key = (/** @type {Binding} */ binding) => {
@@ -220,7 +220,7 @@ export function keys({ picks, selected, scene }, bindings, home) {
 }
 
 /**
- * What waits in a queue, in its broker's own word. ActiveMQ also counts a message as pending while a consumer has it.
+ * How many messages wait in a queue, in its broker's own term. ActiveMQ's “pending” includes the unacked ones.
  * @param {import('./types.js').Scene} scene
  * @param {import('./types.js').Queue} queue
  */
@@ -232,32 +232,35 @@ function waitingIn({ jms }, { type, ready, unacked }) {
 /**
  * @param {Drawing} drawing
  * @param {import('./types.js').Queue} queue
- * @param {boolean} isRead true if it has a consumer that runs
+ * @param {boolean} hasRunningConsumer true if it has a consumer that runs
  */
-export function queueCard(drawing, queue, isRead) {
+export function queueCard(drawing, queue, hasRunningConsumer) {
   const { type, ready, messages, subscription, dead_letter_exchange: deadLetters = null } = queue
   if (queue.hasEnded)
     return html`<div class="pic-client qp-queue qp-ended" data-node=${nodeOf('queue', queue.name)}>
-      <small>${isRead ? '…' : t(subscription ? 'queues.jms.ended' : 'queues.queueEnded')}</small>
+      <small>${hasRunningConsumer ? '…' : t(subscription ? 'queues.jms.ended' : 'queues.queueEnded')}</small>
     </div>`
+
   const name = queueLabel(drawing.scene, queue.name)
   const isTemporary = !subscription && (queue.exclusive || queue.auto_delete)
-  const plain = subscription?.name
+  const jmsKind = subscription?.name
     ? t('queues.jms.durable')
     : drawing.scene.jms && !subscription && t('queues.jms.queue')
-  const kind = type !== 'classic' ? type : isTemporary ? t('queues.temporary') : plain
+  const kind = type !== 'classic' ? type : isTemporary ? t('queues.temporary') : jmsKind
   const count = waitingIn(drawing.scene, queue)
   const head = html`${facts([kind])}
-  ${subscription?.name && !isRead ? html`<small class="qp-offline">${t('queues.jms.offline')}</small>` : ''}
-  ${ready > 0 ? html`<small class=${isRead || type === 'stream' ? nothing : 'pic-lag'} data-ready=${ready}>${count}</small>` : ''}`
-  const rules = limitsOf(queue)
-  if (deadLetters !== null) rules.push(t('queues.deadLettersTo', { exchange: exchangeName(deadLetters) }))
+  ${subscription?.name && !hasRunningConsumer ? html`<small class="qp-offline">${t('queues.jms.offline')}</small>` : ''}
+  ${ready > 0 ? html`<small class=${hasRunningConsumer || type === 'stream' ? nothing : 'pic-lag'} data-ready=${ready}>${count}</small>` : ''}`
+
+  const limits = limitsOf(queue)
+  if (deadLetters !== null) limits.push(t('queues.deadLettersTo', { exchange: exchangeName(deadLetters) }))
   const body = html`${
     type === 'stream'
       ? html`<small>${t('queues.streamKeeps')}</small>`
       : row(drawing, t('queues.readyIn', { name }), queue.name, messages)
   }
-  ${rules.length ? html`<div class="qp-limits">${facts(rules)}</div>` : ''}`
+  ${limits.length ? html`<div class="qp-limits">${facts(limits)}</div>` : ''}`
+
   const title = isGenerated(queue.name) ? queue.name : undefined
   const controls = drawing.parts.queue?.(queue)
   return card(drawing, { kind: 'queue', name: queue.name }, { name, title, facts: head, body, controls })
@@ -274,7 +277,7 @@ function loadOf({ prefetch, no_ack, active, isCaller, unacked: count }) {
 }
 
 /**
- * A bar that the picture moves by itself if it has a start.
+ * A consumer's progress bar. If the work has a start time, the picture animates the bar without redrawing it.
  * @param {import('./types.js').Consumer['work']} work
  */
 function progress(work) {
@@ -293,14 +296,14 @@ function progress(work) {
 export function consumerCard(drawing, consumer) {
   const { id, queue, state, messages, done = [], work, selector, groups = 0, groupNames = [] } = consumer
   const name = consumerName(drawing.scene, consumer) || t('queues.unnamed')
-  const owned =
+  const groupsText =
     groupNames.length === groups
       ? t('queues.jms.groupNames', { count: groups, names: groupNames.join(', ') })
       : t('queues.jms.groups', { count: groups })
   const names = consumer.outputs?.map(exchangeName).join(', ')
   const head = html`${facts([loadOf(consumer), consumer.replies && t('queues.repliesToRequests'), consumer.isElsewhere && t('queues.elsewhere')])}
   ${names ? html`<small class="qp-owned" title=${names} data-outputs>${t('queues.outputs', { names })}</small>` : ''}
-  ${groups ? html`<small class="qp-owned" data-groups=${groups}>${owned}</small>` : ''}`
+  ${groups ? html`<small class="qp-owned" data-groups=${groups}>${groupsText}</small>` : ''}`
   const body = html`<div class="qp-deliveries">
     ${selector ? html`<code class="qp-selector" title=${selector}><span class="hidden">${t('queues.jms.selector')}: </span><bdi>${selector}</bdi></code>` : ''}
     <div class="qp-held">

@@ -1,4 +1,5 @@
-// Flies the events of the trace through the picture of queues. The steps of one message follow each other.
+// Animates the events of the trace in the picture of queues, as chips: small labels that fly from card to card. The
+// steps of one message are played in order.
 import { t } from '../../../i18n/index.js'
 import { isStill } from '../lines.js'
 import { isScheduled, topicOf } from './jms.js'
@@ -19,7 +20,7 @@ import { curve, measure, middle, pointOn } from './lines.js'
  * @property {string} text
  * @property {Map<string, Promise<unknown>>} steps by queue: the last step, while one is under way
  * @property {Map<string, string>} holders by queue: the node of the consumer that has the message
- * @property {string} [diedIn] the queue
+ * @property {string} [diedIn] the queue from which it was dead-lettered
  */
 
 /** More steps than these can't be followed by eye. Further events are not flown. */
@@ -36,14 +37,14 @@ export class Flights {
   #picture
   /** @type {Map<number, Trip>} */
   #trips = new Map()
-  #steps = 0
+  #activeSteps = 0
   #frame = 0
 
   /**
    * The number of steps under way, by message.
    * @type {Map<Trip, number>}
    */
-  #flying = new Map()
+  #activeStepsByTrip = new Map()
 
   /**
    * Why a message has just ended at a card, by its node.
@@ -57,7 +58,7 @@ export class Flights {
   }
 
   /**
-   * True until a message's chip has arrived. Its cell is not seen meanwhile.
+   * True until a message's chip has arrived. Its cell stays hidden until then.
    * @param {number} id
    * @param {string} queue
    */
@@ -67,19 +68,22 @@ export class Flights {
 
   /**
    * @param {TraceEvent} event
-   * @param {number} usualMs for the way from one card to the next
+   * @param {number} usualMs the time that a chip takes from one card to the next
    */
   play(event, usualMs) {
-    // With several messages under way, the chips would fall behind what has happened.
-    const ms = this.#flying.size > 1 ? usualMs * 0.7 : usualMs
-    const known = this.#trips.get(event.type === 'routed' ? (event.cause ?? event.message) : event.message)
-    if (this.#flying.size >= MESSAGES_MAX && !(known && this.#flying.has(known))) return
-    const trip = this.#trip(event.message)
+    // Speed up while several messages are under way, or the chips would fall behind the server.
+    const ms = this.#activeStepsByTrip.size > 1 ? usualMs * 0.7 : usualMs
+    const existingTrip = this.#trips.get(event.type === 'routed' ? (event.cause ?? event.message) : event.message)
+    if (this.#activeStepsByTrip.size >= MESSAGES_MAX && !(existingTrip && this.#activeStepsByTrip.has(existingTrip)))
+      return
+
+    const trip = this.#tripOf(event.message)
     if (event.type === 'routed')
-      return this.#picture.scene.jms ? this.#sent(trip, event, ms) : this.#routed(trip, event, ms)
+      return this.#picture.scene.jms ? this.#playJmsSend(trip, event, ms) : this.#playRouted(trip, event, ms)
+
     const { queue } = event
     const node = nodeOf('queue', queue)
-    const holder = trip.holders.get(queue) ?? this.#holder(event.message, queue)
+    const holder = trip.holders.get(queue) ?? this.#holderNode(event.message, queue)
     const fly = (/** @type {string[]} */ nodes, kind = '') =>
       this.#fly(nodes, {
         id: event.message,
@@ -87,18 +91,19 @@ export class Flights {
         kind: `${this.#picture.colourOf(queue)} ${kind}`,
         ms,
       })
-    const after = (/** @type {() => unknown} */ step) => this.#step(trip, [queue], trip.steps.get(queue), step)
+    const enqueue = (/** @type {() => unknown} */ step) => this.#runStep(trip, [queue], trip.steps.get(queue), step)
+
     trip.holders.delete(queue)
     if (event.type === 'delivered') {
       const to = event.consumer === null ? nodeOf('producer', event.connection) : nodeOf('consumer', event.consumer)
       trip.holders.set(queue, to)
-      return after(() => fly([node, to]))
+      return enqueue(() => fly([node, to]))
     }
-    if (event.type === 'acked') return after(() => void this.#fly([holder, node], { text: '✓', kind: 'ack', ms }))
+    if (event.type === 'acked') return enqueue(() => void this.#fly([holder, node], { text: '✓', kind: 'ack', ms }))
     if (event.type === 'deadLettered') trip.diedIn = queue
-    return after(async () => {
+    return enqueue(async () => {
       await fly([holder, node], event.type === 'requeued' ? '' : 'lost')
-      if (event.type === 'dropped') this.#note(node, () => t(`queues.note.${event.reason}`))
+      if (event.type === 'dropped') this.#showNote(node, () => t(`queues.note.${event.reason}`))
     })
   }
 
@@ -107,12 +112,13 @@ export class Flights {
    * @param {Extract<TraceEvent, { type: 'routed' }>} event
    * @param {number} ms
    */
-  #routed(trip, { message: id, connection, cause, routingKey, text, exchanges, queues }, ms) {
+  #playRouted(trip, { message: id, connection, cause, routingKey, text, exchanges, queues }, ms) {
     trip.text = text
     const picture = this.#picture
     const { diedIn, steps } = (cause !== null && this.#trips.get(cause)) || {}
     const from = diedIn === undefined ? nodeOf('producer', connection ?? '') : nodeOf('queue', diedIn)
-    const [first = ''] = exchanges
+    const [firstExchange = ''] = exchanges
+
     const typeOf = (/** @type {string} */ name) => picture.scene.exchanges.find((one) => one.name === name)?.type ?? ''
     /**
      * The cards from the first exchange to a node.
@@ -121,20 +127,22 @@ export class Flights {
     const wayTo = (node, sources) => {
       const bindings = picture.bindingsTo(node).filter(({ source }) => sources.includes(source))
       const taken = bindings.find((one) => takes(typeOf(one.source), one.routing_key, routingKey)) ?? bindings[0]
-      if (!taken) return [nodeOf('exchange', first), node]
+      if (!taken) return [nodeOf('exchange', firstExchange), node]
       const source = nodeOf('exchange', taken.source)
       const earlier = sources.slice(0, sources.indexOf(taken.source))
       return [...(earlier.length ? wayTo(source, earlier) : [source]), bindingNode(taken), node]
     }
-    return this.#step(trip, queues, steps?.get(diedIn ?? ''), async () => {
-      const node = nodeOf('exchange', first)
+
+    return this.#runStep(trip, queues, steps?.get(diedIn ?? ''), async () => {
+      const node = nodeOf('exchange', firstExchange)
       await this.#fly([from, node], { text, kind: diedIn === undefined ? 'qp-sent' : 'lost', ms })
       if (!queues.length) {
-        const isDelayed = cause === null && typeOf(first) === 'x-delayed-message'
-        const why = isDelayed ? 'delayed' : whyUnroutable(picture.scene, first)
-        this.#note(node, () => t(`queues.note.${why}`, { key: routingKey }))
+        const isDelayed = cause === null && typeOf(firstExchange) === 'x-delayed-message'
+        const why = isDelayed ? 'delayed' : whyUnroutable(picture.scene, firstExchange)
+        this.#showNote(node, () => t(`queues.note.${why}`, { key: routingKey }))
         return isDelayed || this.#fly([node], { text: `✕ ${text}`, kind: 'lost', ms: ms * 2 })
       }
+
       const drawn = queues.filter((queue) => picture.draws(queue))
       const copy = (/** @type {string} */ queue) =>
         this.#fly(wayTo(nodeOf('queue', queue), exchanges), {
@@ -148,12 +156,12 @@ export class Flights {
   }
 
   /**
-   * As `#routed`, for JMS.
+   * The JMS counterpart of `#playRouted`.
    * @param {Trip} trip
    * @param {Extract<TraceEvent, { type: 'routed' }>} event
    * @param {number} ms
    */
-  #sent(trip, event, ms) {
+  #playJmsSend(trip, event, ms) {
     const { message: id, connection, cause, text, queues } = event
     trip.text = text
     const picture = this.#picture
@@ -166,16 +174,18 @@ export class Flights {
           : nodeOf('producer', connection ?? '')
     const topic = topicOf(event)
     const kind = diedIn === undefined ? 'qp-sent' : 'lost'
-    return this.#step(trip, queues, steps?.get(diedIn ?? ''), async () => {
-      // The next time of a schedule has no way to go.
+
+    return this.#runStep(trip, queues, steps?.get(diedIn ?? ''), async () => {
+      // A repeating schedule's copy for its next time stays in the scheduler, so it has no flight.
       if (isScheduled(event)) return cause === null && this.#fly([from, 'scheduler'], { text, kind, ms })
       const node = topic ? nodeOf('exchange', topic) : nodeOf('queue', event.routingKey)
       await this.#fly([from, node], { id, text, kind, ms })
       if (!topic) return
       if (!queues.length) {
-        this.#note(node, () => t('queues.note.unwanted'))
+        this.#showNote(node, () => t('queues.note.unwanted'))
         return this.#fly([node], { text: `✕ ${text}`, kind: 'lost', ms: ms * 2 })
       }
+
       const copy = (/** @type {string} */ queue) => {
         const to = nodeOf('queue', queue)
         const keys = picture.bindingsTo(to).filter(({ source }) => source === topic)
@@ -196,26 +206,29 @@ export class Flights {
   }
 
   /**
+   * Runs one step of a message's animation after the previous one. Skips it if too many steps are under way.
    * @param {Trip} trip
    * @param {string[]} queues
-   * @param {Promise<unknown> | undefined} before
+   * @param {Promise<unknown> | undefined} previous
    * @param {() => unknown} run
    */
-  async #step(trip, queues, before, run) {
-    if (this.#steps >= STEPS_MAX) return
-    this.#count(trip, 1)
+  async #runStep(trip, queues, previous, run) {
+    if (this.#activeSteps >= STEPS_MAX) return
+    this.#countSteps(trip, 1)
     this.#redraw()
-    const step = Promise.resolve(before).then(run)
+
+    const step = Promise.resolve(previous).then(run)
     for (const queue of queues) trip.steps.set(queue, step)
     await step
-    this.#count(trip, -1)
+
+    this.#countSteps(trip, -1)
     for (const queue of queues) if (trip.steps.get(queue) === step) trip.steps.delete(queue)
     this.#redraw()
   }
 
-  /** In a flood, drawing for each step would leave the page no time for anything else. */
+  /** Redraws, but in a flood only once a frame: a drawing for each step would leave the page no time for more. */
   #redraw() {
-    if (this.#steps < MESSAGES_MAX) return this.#picture.requestUpdate()
+    if (this.#activeSteps < MESSAGES_MAX) return this.#picture.requestUpdate()
     if (this.#frame) return
     this.#frame = requestAnimationFrame(() => {
       this.#frame = 0
@@ -225,13 +238,13 @@ export class Flights {
 
   /**
    * @param {Trip} trip
-   * @param {number} steps that begin, or end if negative
+   * @param {number} delta 1 when a step begins, -1 when it ends
    */
-  #count(trip, steps) {
-    this.#steps += steps
-    const left = (this.#flying.get(trip) ?? 0) + steps
-    if (left) this.#flying.set(trip, left)
-    else this.#flying.delete(trip)
+  #countSteps(trip, delta) {
+    this.#activeSteps += delta
+    const left = (this.#activeStepsByTrip.get(trip) ?? 0) + delta
+    if (left) this.#activeStepsByTrip.set(trip, left)
+    else this.#activeStepsByTrip.delete(trip)
   }
 
   /**
@@ -243,6 +256,7 @@ export class Flights {
     await this.#picture.updateComplete
     const layer = this.#picture.querySelector('.pic-flights')
     if (!layer || isStill() || document.hidden || this.#picture.flights !== this) return
+
     const boxOf = measure(this.#picture, layer)
     const boxes = nodes.flatMap((node) => boxOf(node) ?? [])
     if (boxes.length < Math.min(2, nodes.length)) return
@@ -250,6 +264,7 @@ export class Flights {
     // An ack stays on the line between two cards, where it covers no text.
     const isAck = kind === 'ack'
     if (isAck && !hasLines) return
+
     const [start, end] = [nodes[0], nodes[nodes.length - 1]].map((node) => {
       const row = boxOf(node, '.pic-received')
       if (!row || isAck) return []
@@ -263,6 +278,7 @@ export class Flights {
       const points = isBack ? curve(box, boxes[at]).reverse() : curve(boxes[at], box)
       return hasLines ? SAMPLES.map((share) => pointOn(points, share)) : [middle(box)]
     })
+
     /** @type {Point[]} */
     const points = nodes.length > 1 ? [...start, ...between, ...end] : [start[0], [start[0][0], start[0][1] + 70]]
     let length = 0
@@ -274,6 +290,7 @@ export class Flights {
       offset: lengths[at] / (length || 1),
       opacity: nodes.length > 1 ? 1 : 1 - at,
     }))
+
     const element = Object.assign(document.createElement('i'), {
       className: `pic-flight ${kind}`,
       textContent: this.#picture.caption(text).text,
@@ -289,7 +306,7 @@ export class Flights {
    * @param {string} node
    * @param {() => string} text
    */
-  #note(node, text) {
+  #showNote(node, text) {
     this.notes.set(node, text)
     this.#picture.requestUpdate()
     setTimeout(() => {
@@ -303,16 +320,17 @@ export class Flights {
    * @param {number} id
    * @param {string} queue
    */
-  #holder(id, queue) {
+  #holderNode(id, queue) {
     const { consumers } = this.#picture.scene
     const holder = consumers.find((one) => one.queue === queue && one.messages.some((message) => message.id === id))
     return nodeOf('consumer', holder?.id ?? '')
   }
 
   /** @param {number} id */
-  #trip(id) {
-    const known = this.#trips.get(id)
-    if (known) return known
+  #tripOf(id) {
+    const existing = this.#trips.get(id)
+    if (existing) return existing
+
     /** @type {Trip} */
     const trip = { text: this.#picture.textOf(id), steps: new Map(), holders: new Map() }
     for (const [oldest] of this.#trips.set(id, trip))

@@ -42,7 +42,7 @@ export function groupBy(items, keyOf) {
 }
 
 /**
- * A temporary queue gets another name at each start, so it is sorted by its consumer.
+ * Makes the comparator of queues. A temporary queue gets a new name at each start, so it is sorted by its consumer.
  * @param {Scene} scene
  */
 function orderIn({ consumers = [] }) {
@@ -60,7 +60,7 @@ function orderIn({ consumers = [] }) {
  */
 function routesOf({ bindings, queues, exchanges }) {
   const bound = new Set(bindings.map(targetOf))
-  const getDeadLetters = new Set(queues.map((one) => one.dead_letter_exchange === '' && one.dead_letter_routing_key))
+  const deadLetterTargets = new Set(queues.map((one) => one.dead_letter_exchange === '' && one.dead_letter_routing_key))
   /** @type {(source: string, type: Binding['destination_type'], destination: string) => Binding} */
   const route = (source, destination_type, destination) => ({
     ...{ source, destination, destination_type, arguments: {} },
@@ -70,34 +70,35 @@ function routesOf({ bindings, queues, exchanges }) {
     ...bindings,
     ...exchanges.flatMap(({ name, alternate_exchange: other }) => (other ? route(name, 'exchange', other) : [])),
     ...queues.flatMap(({ name }) =>
-      !bound.has(nodeOf('queue', name)) || getDeadLetters.has(name) ? route('', 'queue', name) : [],
+      !bound.has(nodeOf('queue', name)) || deadLetterTargets.has(name) ? route('', 'queue', name) : [],
     ),
   ]
 }
 
 /**
- * A retry loop has no beginning, so it is drawn from its work queue (0) to the queue in which messages wait (1), and
- * before all other queues. The places are by the nodes of these queues and their exchanges.
+ * Ranks the queues and exchanges of retry loops, by their nodes. A loop has no beginning, so it is drawn from its work
+ * queue (rank 0) to the queue in which messages wait (rank 1), and before all other queues.
  * @param {Scene} scene
  * @param {Map<string, Binding[]>} incoming
  */
-function retryPlaces({ queues, jms }, incoming) {
+function retryRanks({ queues, jms }, incoming) {
   const ways = (jms ? [] : queues).flatMap(
     ({ name, limits, dead_letter_exchange: exchange, dead_letter_routing_key: key }) => {
       // The default exchange leads only to the queue that the key names.
       const to = exchange === '' ? nodeOf('queue', key ?? name) : exchange
       const node = nodeOf('queue', name)
-      const place = limits?.message_ttl ? 1 : 0
-      return incoming.get(node)?.map(({ source }) => ({ node, place, source, from: source || node, to })) ?? []
+      const rank = limits?.message_ttl ? 1 : 0
+      return incoming.get(node)?.map(({ source }) => ({ node, place: rank, source, from: source || node, to })) ?? []
     },
   )
+
   const byEnd = groupBy(ways, ({ from, to }) => JSON.stringify([from, to]))
   /** @type {Map<string, number>} */
-  const places = new Map()
+  const ranks = new Map()
   for (const { node, place, source, from, to } of ways)
     if (byEnd.get(JSON.stringify([to, from]))?.some((back) => back.node !== node))
-      for (const one of [node, nodeOf('exchange', source)]) places.set(one, Math.min(place, places.get(one) ?? place))
-  return places
+      for (const one of [node, nodeOf('exchange', source)]) ranks.set(one, Math.min(place, ranks.get(one) ?? place))
+  return ranks
 }
 
 /**
@@ -121,34 +122,36 @@ export function layoutOf(scene, filter, inUse) {
 
   const deadLetters = new Set(queues.map((queue) => queue.dead_letter_exchange))
   const sources = new Set(queues.flatMap(({ name }) => into('queue', name).map(({ source }) => source)))
-  // A set also visits what is added meanwhile.
+  // This adds the sources transitively, because a loop over a set also visits what is added meanwhile.
   for (const name of sources) for (const { source } of into('exchange', name)) sources.add(source)
   const isShown = (/** @type {Exchange} */ { name }) =>
     sources.has(name) ||
     deadLetters.has(name) ||
     inUse.includes(name) ||
     (matches(name) && (outgoing.has(name) || into('exchange', name).length > 0 || !/^(amq\.|$)/.test(name)))
+
   // Messages flow downwards: first the exchanges that only producers publish to, last those of dead letters.
   const rank = (/** @type {Exchange} */ { name }) =>
     name && deadLetters.has(name) ? 3 : !name ? (scene.jms ? -1 : 2) : Math.sign(into('exchange', name).length)
-  const places = retryPlaces(scene, incoming)
-  const place = (/** @type {string} */ kind, /** @type {{ name: string }} */ { name }) =>
-    places.get(nodeOf(kind, name)) ?? 2
+  const loopRanks = retryRanks(scene, incoming)
+  const loopRank = (/** @type {string} */ kind, /** @type {{ name: string }} */ { name }) =>
+    loopRanks.get(nodeOf(kind, name)) ?? 2
   const exchanges = [{ name: '', type: 'direct' }, ...scene.exchanges.filter(({ name }) => name)]
     .filter(isShown)
-    .sort((a, b) => place('exchange', a) - place('exchange', b) || rank(a) - rank(b))
+    .sort((a, b) => loopRank('exchange', a) - loopRank('exchange', b) || rank(a) - rank(b))
 
   const unplaced = new Map(queues.map((queue) => [queue.name, queue]))
   const inOrder = orderIn(scene)
   let room = DRAWN_MAX
   const groups = exchanges.map((exchange) => {
     const bound = outgoing.get(exchange.name)?.filter((one) => one.destination_type === 'queue') ?? []
-    const own = [...new Set(bound.flatMap(({ destination }) => unplaced.get(destination) ?? []))]
-    for (const { name } of own) unplaced.delete(name)
-    const drawn = own.sort((a, b) => place('queue', a) - place('queue', b) || inOrder(a, b)).slice(0, room)
+    const ofExchange = [...new Set(bound.flatMap(({ destination }) => unplaced.get(destination) ?? []))]
+    for (const { name } of ofExchange) unplaced.delete(name)
+    const drawn = ofExchange.sort((a, b) => loopRank('queue', a) - loopRank('queue', b) || inOrder(a, b)).slice(0, room)
     room -= drawn.length
-    return { exchange, queues: drawn, isLeftOut: own.length > 0 && drawn.length === 0 }
+    return { exchange, queues: drawn, isLeftOut: ofExchange.length > 0 && drawn.length === 0 }
   })
+
   // Exchanges without a queue give way to those that have some.
   let spare = DRAWN_MAX - groups.filter((group) => group.queues.length).length
   const drawn = groups.filter(({ queues, isLeftOut }) => queues.length || (!isLeftOut && spare-- > 0))
@@ -156,7 +159,7 @@ export function layoutOf(scene, filter, inUse) {
 }
 
 /**
- * Why an exchange gave a message to no queue. `onward`: it may have passed the message to other exchanges.
+ * Why an exchange routed a message to no queue. `onward` means that it may have passed it to other exchanges.
  * @param {Scene} scene
  * @param {string} exchange
  * @returns {'noQueue' | 'unbound' | 'onward' | 'headers' | 'key'}
@@ -164,8 +167,8 @@ export function layoutOf(scene, filter, inUse) {
 export function whyUnroutable({ exchanges, bindings }, exchange) {
   if (!exchange) return 'noQueue'
   const { type, alternate_exchange: alternate } = exchanges.find(({ name }) => name === exchange) ?? {}
-  const own = bindings.filter(({ source }) => source === exchange)
-  if (alternate || own.some((one) => one.destination_type === 'exchange')) return 'onward'
-  if (!own.length || type === 'fanout') return 'unbound'
+  const outgoing = bindings.filter(({ source }) => source === exchange)
+  if (alternate || outgoing.some((one) => one.destination_type === 'exchange')) return 'onward'
+  if (!outgoing.length || type === 'fanout') return 'unbound'
   return type === 'headers' || type === 'x-jms-topic' ? 'headers' : 'key'
 }

@@ -102,7 +102,7 @@ export function drawLines(picture, canvas, lines) {
 }
 
 /**
- * Dead letters go against the direction of all other lines.
+ * An arrowhead for a line of dead letters, which go against the direction of all other lines.
  * @param {Point[]} points
  * @param {string} kind
  */

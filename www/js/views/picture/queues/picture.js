@@ -1,7 +1,7 @@
 // The picture of queues, in Play and in the Lab: producers, the queue server with its exchanges, bindings and queues,
-// and consumers. It draws a `Scene` (types.d.ts), and `play` flies the trace's events. Its events: `pick` with a
-// `Selection`, and two that bubble: `open-message` with a message's `vhost`, `id`, `queue`, `jms` and `text`, and
-// `colours`.
+// and consumers. It draws a `Scene` (types.d.ts), and `play` animates the trace's events. It dispatches `pick` with a
+// `Selection`, and two events that bubble: `open-message` with a message's `vhost`, `id`, `queue`, `jms` and `text`,
+// and `colours`.
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { app } from '../../../app.js'
@@ -43,12 +43,12 @@ await addTexts('queues')
 
 /** With more queues than these, the cards are smaller, and there is a filter. */
 const FEW_QUEUES = 6
-/** Up to the first height, in em, a picture is sparse. It is then drawn with the second. */
+/** A picture of up to `SPARSE_EM` in height is sparse, and is stretched to `SPARSE_DRAWN_EM`. */
 const SPARSE_EM = 15
 const SPARSE_DRAWN_EM = 26
 /** The most consumers that are drawn beside one queue. */
 const CONSUMERS_MAX = 6
-/** The most events of one batch that are flown. */
+/** The most events of one batch that are animated. */
 const EVENTS_MAX = 200
 /** The most connections whose last target is remembered. */
 const PUBLISHERS_MAX = 2 * EVENTS_MAX
@@ -63,7 +63,7 @@ export class QueuePicture extends View {
   )
   flights = new Flights(this)
   caption = captionAmong([])
-  #sizes = new ResizeObserver(() => requestAnimationFrame(() => this.#resized()))
+  #resizeObserver = new ResizeObserver(() => requestAnimationFrame(() => this.#onResize()))
   #isNarrow = false
   #layout = layoutOf(EMPTY_SCENE, '', [])
 
@@ -71,7 +71,7 @@ export class QueuePicture extends View {
    * Where each connection has last published.
    * @type {Map<number, Target>}
    */
-  #published = new Map()
+  #lastTargets = new Map()
 
   /**
    * The colour of each drawn queue, by its name.
@@ -90,7 +90,7 @@ export class QueuePicture extends View {
    * The latest messages that came back from a consumer, as `id queue`.
    * @type {Set<string>}
    */
-  #returned = new Set()
+  #requeued = new Set()
 
   #restoreFocus = () => {}
   #isPressed = watchPresses(this)
@@ -121,45 +121,48 @@ export class QueuePicture extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    this.#sizes.observe(this)
-    // Beside many queues, the producers stay in sight.
+    this.#resizeObserver.observe(this)
+    // In a large picture the producers stay in view while the queues scroll, so the lines must follow.
     const scrolled = () => this.#isLarge && this.#drawLines()
     addEventListener('scroll', scrolled)
     this.own(() => removeEventListener('scroll', scrolled))
-    this.own(() => this.#sizes.disconnect())
+    this.own(() => this.#resizeObserver.disconnect())
     this.own(schemas.onChange(() => this.requestUpdate()))
     this.own(route.onChange(() => this.requestUpdate()))
   }
 
   /**
-   * Flies events of the scene's virtual host. Call it before the scene that has their outcome is set, or together with
-   * it. Resolves when all have arrived.
+   * Animates events of the scene's virtual host. Call it no later than you set the scene that shows their outcome.
+   * Resolves when all the animations have ended.
    * @param {import('./types.js').TraceEvent[]} events
-   * @param {number} [ms] for the way from one card to the next
+   * @param {number} [ms] the time that a message takes from one card to the next
    */
   play(events, ms = 340) {
     const { jms } = this.scene
-    for (const event of events) if (event.type === 'requeued') this.#returned.add(`${event.message} ${event.queue}`)
-    if (this.#returned.size > 2 * EVENTS_MAX) this.#returned = new Set([...this.#returned].slice(-EVENTS_MAX))
-    const flown = events.slice(0, EVENTS_MAX).filter((event) => !isAdvisory(event))
-    for (const event of flown) {
+    for (const event of events) if (event.type === 'requeued') this.#requeued.add(`${event.message} ${event.queue}`)
+    if (this.#requeued.size > 2 * EVENTS_MAX) this.#requeued = new Set([...this.#requeued].slice(-EVENTS_MAX))
+
+    const animated = events.slice(0, EVENTS_MAX).filter((event) => !isAdvisory(event))
+    for (const event of animated) {
       // A view may learn of a producer from this very event, and draw it only afterwards.
       if (event.type !== 'routed' || event.connection === null || (jms && isScheduled(event))) continue
       const exchange = jms ? topicOf(event) : (event.exchanges[0] ?? '')
-      this.#published.set(event.connection, jms && !exchange ? { queue: event.routingKey } : { exchange })
+      this.#lastTargets.set(event.connection, jms && !exchange ? { queue: event.routingKey } : { exchange })
     }
-    for (const id of this.#published.keys()) {
-      if (this.#published.size <= PUBLISHERS_MAX) break
-      if (!this.producers.some(({ connection }) => connection === id)) this.#published.delete(id)
+
+    for (const id of this.#lastTargets.keys()) {
+      if (this.#lastTargets.size <= PUBLISHERS_MAX) break
+      if (!this.producers.some(({ connection }) => connection === id)) this.#lastTargets.delete(id)
     }
-    return Promise.all(flown.map((event) => this.flights.play(event, ms)))
+
+    return Promise.all(animated.map((event) => this.flights.play(event, ms)))
   }
 
   /** Forgets all that was played, because a clock has gone back or another virtual host is shown. */
   reset() {
     this.flights = new Flights(this)
-    this.#published.clear()
-    this.#returned.clear()
+    this.#lastTargets.clear()
+    this.#requeued.clear()
     this.querySelector('.pic-flights')?.replaceChildren()
     this.requestUpdate()
   }
@@ -232,16 +235,16 @@ export class QueuePicture extends View {
    * @returns {Target}
    */
   #targetOf({ exchange, queue, connection }) {
-    return (exchange ?? queue) === undefined ? (this.#published.get(connection) ?? {}) : { exchange, queue }
+    return (exchange ?? queue) === undefined ? (this.#lastTargets.get(connection) ?? {}) : { exchange, queue }
   }
 
-  /** Beside the viewer the columns get tighter first, because one column has no lines to show a route. */
-  get #lacksRoom() {
+  /** With the viewer open, the columns collapse later, because a single column has no lines to show a route. */
+  get #needsOneColumn() {
     return this.clientWidth < this.narrowPx * (document.querySelector('.side-panel[open]') ? 0.85 : 1)
   }
 
-  #resized() {
-    if (this.#isNarrow === this.#lacksRoom) return this.#measure()
+  #onResize() {
+    if (this.#isNarrow === this.#needsOneColumn) return this.#measure()
     this.#isNarrow = !this.#isNarrow
     this.requestUpdate()
   }
@@ -251,34 +254,38 @@ export class QueuePicture extends View {
   }
 
   willUpdate() {
-    if (!this.hasUpdated) this.#isNarrow = this.#lacksRoom
+    if (!this.hasUpdated) this.#isNarrow = this.#needsOneColumn
     const inUse = this.producers.map((one) => this.#targetOf(one).exchange)
+
     const scene = this.scene.jms ? withEndedSubscriptions(this.scene) : this.scene
-    this.#drawn = asReceived(scene, (queue, id) => this.#returned.has(`${id} ${queue}`))
+    this.#drawn = asReceived(scene, (queue, id) => this.#requeued.has(`${id} ${queue}`))
     this.#layout = layoutOf(this.#drawn, this.filter, inUse)
     this.#restoreFocus = keepFocus(this)
     this.#consumers = groupBy(this.#drawn.consumers, ({ queue }) => queue)
+
     const labels = this.#queues.flatMap(({ name, messages }) => {
       const held = this.#consumers.get(name)?.flatMap(({ messages, done = [] }) => [...messages, ...done]) ?? []
       return [...messages, ...held].map((message) => this.labelOf(name, message))
     })
     this.caption = captionAmong(labels)
-    // Many queues have the colours of their exchanges.
+
+    // In a large picture, a queue has the colour of its exchange.
     this.#colours = this.#isLarge
       ? new Map(this.#layout.groups.flatMap(({ queues }, group) => queues.map(({ name }) => [name, group])))
-      : this.#ownColours()
+      : this.#coloursPerQueue()
   }
 
-  /** The playground's Play stores the colours, so that a reload keeps them. An app's storage is left alone. */
-  #ownColours() {
+  /** Gives each queue a colour. The playground's Play stores them across reloads, but never in an app's storage. */
+  #coloursPerQueue() {
     const setting = this.#isPlay && app.isPlayground && `colours.${this.scene.jms ? 'activemq' : 'rabbitmq'}`
-    const known = this.#rowColours ?? coloursFromText(setting ? stored(setting) : null, LANES)
+    const previous = this.#rowColours ?? coloursFromText(setting ? stored(setting) : null, LANES)
     const rows = this.#queues.map((queue) => {
       const earlier = this.#colours.get(queue.name)
       return { name: queue.name, key: this.#keyOf(queue), wanted: earlier && earlier % LANES }
     })
-    const colours = (this.#rowColours = assignColours(known, rows))
-    if (setting && rows.some(({ key }) => !known.has(key))) store(setting, coloursToText(colours))
+
+    const colours = (this.#rowColours = assignColours(previous, rows))
+    if (setting && rows.some(({ key }) => !previous.has(key))) store(setting, coloursToText(colours))
     return new Map(rows.map(({ name, key }) => [name, colours.get(key) ?? 0]))
   }
 
@@ -340,16 +347,16 @@ export class QueuePicture extends View {
   /**
    * @param {Drawing} drawing
    * @param {import('./types.js').Queue} queue
-   * @param {string} home its exchange
+   * @param {string} exchange the exchange under which the queue is drawn
    */
-  #row(drawing, queue, home) {
+  #row(drawing, queue, exchange) {
     const consumers = this.#consumers.get(queue.name) ?? []
     const more = consumers.length - CONSUMERS_MAX
-    const isRead = consumers.some(({ state = 'running' }) => state === 'running')
-    const isDirect = drawing.scene.jms && !home
+    const hasRunningConsumer = consumers.some(({ state = 'running' }) => state === 'running')
+    const isDirect = drawing.scene.jms && !exchange
     return html`<div class="qp-row ${this.colourOf(queue.name)} ${isDirect ? 'direct' : ''}">
-      ${isDirect || queue.hasEnded ? '' : keys(drawing, this.bindingsTo(nodeOf('queue', queue.name)), home)}
-      ${queueCard(drawing, queue, isRead)}
+      ${isDirect || queue.hasEnded ? '' : keys(drawing, this.bindingsTo(nodeOf('queue', queue.name)), exchange)}
+      ${queueCard(drawing, queue, hasRunningConsumer)}
       <div class="qp-consumers">
         ${repeat(
           consumers.slice(0, CONSUMERS_MAX),
@@ -363,7 +370,8 @@ export class QueuePicture extends View {
   }
 
   /**
-   * A queue that ends with its consumer has another name each time. Its row stays, and so does the focus.
+   * The key of a queue's row. A temporary queue gets a new name at each start, so it is keyed by its consumer, which
+   * keeps the row and the focus in place.
    * @param {import('./types.js').Queue} queue
    */
   #keyOf({ name, subscription, exclusive }) {
@@ -399,7 +407,7 @@ export class QueuePicture extends View {
       />`
   }
 
-  /** About how high the picture is, in em. The type is as large as lets it fit the window. */
+  /** The picture's approximate height, in em. The font is made as large as still lets that height fit the window. */
   #height() {
     const rows = this.#queues.map(({ name }) => Math.max(6.2, (this.#consumers.get(name)?.length ?? 0) * 5.2))
     return (
@@ -410,8 +418,8 @@ export class QueuePicture extends View {
   updated() {
     this.#measure()
     this.#restoreFocus()
-    this.#moveBars()
-    this.#tellColours()
+    this.#animateProgressBars()
+    this.#announceColours()
   }
 
   #measure() {
@@ -419,8 +427,8 @@ export class QueuePicture extends View {
     this.#drawLines()
   }
 
-  /** The browser moves the bars of work, so that the picture is not drawn again for them. */
-  #moveBars() {
+  /** Lets the browser animate the consumers' progress bars, so that they need no redrawing of the picture. */
+  #animateProgressBars() {
     for (const bar of this.querySelectorAll('[data-since]')) {
       const [since, duration] = ['data-since', 'data-ms'].map((name) => Number(bar.getAttribute(name)))
       for (const earlier of bar.getAnimations()) earlier.cancel()
@@ -429,7 +437,7 @@ export class QueuePicture extends View {
     }
   }
 
-  #tellColours() {
+  #announceColours() {
     const scene = this.#drawn
     const named = this.#queues.flatMap(({ name: queue }) =>
       [queueLabel(scene, queue), ...(this.#consumers.get(queue) ?? []).map((one) => consumerName(scene, one))].flatMap(
@@ -446,21 +454,22 @@ export class QueuePicture extends View {
     const canvas = this.querySelector('.pic-lines')
     if (!(this.isConnected && canvas instanceof SVGElement)) return
     const selected = this.#selected
-    const open = route.shown.messages?.filter(({ vhost }) => vhost === this.vhost) ?? []
-    const taken = linesTaken(open, this.#drawn, (node) => this.bindingsTo(node))
+    const openMessages = route.shown.messages?.filter(({ vhost }) => vhost === this.vhost) ?? []
+    const taken = linesTaken(openMessages, this.#drawn, (node) => this.bindingsTo(node))
+
     /** @type {import('./lines.js').Line[]} */
     const lines = []
-    const add = (/** @type {string} */ kind, /** @type {string[]} */ ...nodes) =>
+    const addLine = (/** @type {string} */ kind, /** @type {string[]} */ ...nodes) =>
       nodes.slice(1).forEach((to, at) => {
-        const isSelected = open.length ? taken.has(String(nodes.slice(0, 2))) : nodes.includes(selected)
+        const isSelected = openMessages.length ? taken.has(String(nodes.slice(0, 2))) : nodes.includes(selected)
         lines.push({ from: nodes[at], to, kind: `${kind} ${isSelected ? 'selected' : ''}` })
       })
     const groupOf = (/** @type {string} */ name) => this.#layout.groups.findIndex((one) => one.exchange.name === name)
-    const addBindings = (/** @type {string} */ node, ofQueue = '') => {
+    const addBindings = (/** @type {string} */ node, queueColour = '') => {
       for (const one of this.bindingsTo(node).slice(0, KEYS_MAX)) {
-        const colour = this.#isLarge ? laneClass(groupOf(one.source)) : ofQueue
+        const colour = this.#isLarge ? laneClass(groupOf(one.source)) : queueColour
         const target = one.destination_type === 'queue' ? [targetOf(one)] : []
-        add(
+        addLine(
           `${colour} ${one.implicit ? 'implicit' : 'binds'}`,
           nodeOf('exchange', one.source),
           bindingNode(one),
@@ -468,11 +477,12 @@ export class QueuePicture extends View {
         )
       }
     }
+
     for (const producer of this.producers) {
       const { exchange, queue } = this.#targetOf(producer)
       const from = nodeOf('producer', producer.connection)
-      if (queue !== undefined) add('writes', from, nodeOf('queue', queue))
-      else if (exchange !== undefined) add('writes', from, nodeOf('exchange', exchange))
+      if (queue !== undefined) addLine('writes', from, nodeOf('queue', queue))
+      else if (exchange !== undefined) addLine('writes', from, nodeOf('exchange', exchange))
     }
     for (const { exchange } of this.#layout.groups) addBindings(nodeOf('exchange', exchange.name))
     for (const { name, dead_letter_exchange: deadLetters = null, hasEnded } of this.#queues) {
@@ -480,9 +490,9 @@ export class QueuePicture extends View {
       const colour = this.colourOf(name)
       if (hasEnded) continue
       addBindings(node, colour)
-      if (deadLetters !== null) add('dead', node, nodeOf('exchange', deadLetters))
+      if (deadLetters !== null) addLine('dead', node, nodeOf('exchange', deadLetters))
       for (const { id, state = 'running' } of this.#consumers.get(name)?.slice(0, CONSUMERS_MAX) ?? [])
-        add(state === 'running' ? colour : 'broken', node, nodeOf('consumer', id))
+        addLine(state === 'running' ? colour : 'broken', node, nodeOf('consumer', id))
     }
     drawLines(this, canvas, lines)
   }

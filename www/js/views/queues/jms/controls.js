@@ -47,7 +47,7 @@ export function partsOf(play, scene) {
     if (destination) sendTo(destination)
   }
   /** @type {(destination: Destination) => Entry[]} */
-  const uses = (destination) =>
+  const sendAndConsumeEntries = (destination) =>
     isPlainName(destination.name)
       ? [
           ['send', t('activemq.sendHere'), () => sendTo(destination)],
@@ -59,7 +59,7 @@ export function partsOf(play, scene) {
       ? handle(play, t('build.handle.queue', { name: destination.name }), () => addConsumer(play, destination))
       : ''
   /** @type {(remove: () => unknown) => Entry} */
-  const deletes = (remove) => [
+  const deleteEntry = (remove) => [
     'delete',
     t('topics.delete'),
     async () => (await remove()) && play.focusOn('add-destination'),
@@ -78,9 +78,9 @@ export function partsOf(play, scene) {
           source === name && !scene.queues.some((one) => one.name === destination && one.hasEnded),
       )
       return html`${menu(play, { kind: 'exchange', name }, name, [
-        ...uses({ kind: 'topic', name }),
+        ...sendAndConsumeEntries({ kind: 'topic', name }),
         ['inspect', t('nav.inspect'), () => navigate('#/subscriptions')],
-        !isUsed && deletes(() => removeTopic(name)),
+        !isUsed && deleteEntry(() => removeTopic(name)),
       ])}
       ${handleOf({ kind: 'topic', name })}`
     },
@@ -89,11 +89,11 @@ export function partsOf(play, scene) {
       const canResume = subscriberOf(queue, '') !== null && !scene.consumers.some((one) => one.queue === name)
       return html`${menu(play, { kind: 'queue', name }, queueLabel(scene, name), [
         name === DEAD_LETTER_QUEUE && ['retry', t('queues.retry'), () => retry(name)],
-        ...(subscription ? [] : uses({ kind: 'queue', name })),
+        ...(subscription ? [] : sendAndConsumeEntries({ kind: 'queue', name })),
         canResume && ['resume', t('activemq.resume'), () => resume(play, queue)],
         ['inspect', t('nav.inspect'), () => navigate(path`#/destinations/${name}`)],
         type !== 'stream' && !exclusive && ['purge', t('queues.purge'), () => purge(VHOST, name, queueName(queue))],
-        !exclusive && deletes(() => removeQueue(scene, queue)),
+        !exclusive && deleteEntry(() => removeQueue(scene, queue)),
       ])}
       ${handleOf({ kind: 'queue', name })}`
     },

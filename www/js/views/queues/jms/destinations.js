@@ -1,5 +1,5 @@
-// Inspect for ActiveMQ: what its web console has of queues, and with `kind` of topics. `#/destinations/NAME` is the
-// page of a queue.
+// Inspect for ActiveMQ: what its web console shows of queues, or of topics if `kind` says so. `#/destinations/NAME` is
+// the page of a queue.
 import { html } from 'lit'
 import { keyed } from 'lit/directives/keyed.js'
 import { t } from '../../../i18n/index.js'
@@ -53,7 +53,7 @@ export class Destinations extends View {
   static properties = { param: {}, filter: { state: true }, showsForeign: { state: true } }
   /** @type {'queue' | 'topic'} */
   kind = 'queue'
-  #subject = ''
+  #polledParam = ''
   #rates = new QueueRates()
   /** @type {Poll<{ scene: Scene, jobs: Message[], details?: Details }>} */
   poll = new Poll(this, () => this.#load())
@@ -77,7 +77,7 @@ export class Destinations extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    // A scheduled message's history is in the recording.
+    // Keep the traffic recorded while this view is open, because a scheduled message's history comes from it.
     this.own(traffic.watch(() => {}))
   }
 
@@ -93,6 +93,7 @@ export class Destinations extends View {
       const hasDeadLetters = (ids ? await firstOf(VHOST, param, ids) : []).some(diedIn)
       return { scene, jobs: [], details: { ids, rates, hasDeadLetters } }
     }
+
     /** @type {Message[]} */
     const jobs =
       !param && scene.scheduled
@@ -102,8 +103,9 @@ export class Destinations extends View {
   }
 
   willUpdate() {
-    if (this.param !== this.#subject) this.poll.restart()
-    this.#subject = this.param
+    if (this.param !== this.#polledParam) this.poll.restart()
+    this.#polledParam = this.param
+
     // The page of a subscription belongs to the topics, whichever address has led to it.
     const queue = this.poll.value?.scene.queues.find(({ name }) => name === this.param)
     if (queue && this.isConnected && Boolean(queue.subscription) !== (this.kind === 'topic'))
@@ -111,7 +113,7 @@ export class Destinations extends View {
   }
 
   /** @type {import('./tables.js').ActionHandlerFactory} */
-  #acts = (change) => async () => {
+  #handlerFor = (change) => async () => {
     await change()
     this.poll.refresh()
   }
@@ -120,6 +122,7 @@ export class Destinations extends View {
     const { title, address } = this.#list
     const heading = html`<h1 class="hidden">${title}</h1>`
     if (!this.poll.value) return html`${heading}${withoutValue(this.poll)}`
+
     const { scene, jobs, details } = this.poll.value
     const queue = scene.queues.find(({ name }) => name === this.param)
     const back = html`<a href=${address}>${title}</a>`
@@ -134,15 +137,16 @@ export class Destinations extends View {
   #overview(scene, jobs) {
     const { kind } = this
     const wanted = this.filter.trim().toLowerCase()
-    const fits = (/** @type {string[]} */ ...names) => names.some((name) => name.toLowerCase().includes(wanted))
+    const matchesFilter = (/** @type {string[]} */ ...names) =>
+      names.some((name) => name.toLowerCase().includes(wanted))
     const all = scene.queues.filter(({ subscription }) => Boolean(subscription) === (kind === 'topic'))
-    const own = all.filter((queue) => !isForeignToActiveMq(queue))
-    const found = (this.showsForeign ? all : own).filter(({ name, subscription: one }) =>
-      one ? fits(one.name ?? '', one.client_id, ...one.topics) : fits(name),
+    const native = all.filter((queue) => !isForeignToActiveMq(queue))
+    const shown = (this.showsForeign ? all : native).filter(({ name, subscription: one }) =>
+      one ? matchesFilter(one.name ?? '', one.client_id, ...one.topics) : matchesFilter(name),
     )
-    const topics = scene.exchanges.filter(({ name }) => fits(name))
-    const scheduled = jobs.filter(({ destination }) => destination.includes(`${kind}://`) && fits(destination))
-    const acts = this.#acts
+    const topics = scene.exchanges.filter(({ name }) => matchesFilter(name))
+    const scheduled = jobs.filter(({ destination }) => destination.includes(`${kind}://`) && matchesFilter(destination))
+    const handlerFor = this.#handlerFor
     return html`<div class="head inspect-head">
         <p class="lead">${t(`activemq.about.${kind}`)} ${lastKnown(this.poll.silence)}</p>
         <div class="row">
@@ -154,17 +158,17 @@ export class Destinations extends View {
             .value=${this.filter}
             @input=${(/** @type {import('../../../kit/field.js').Entered} */ { target }) => (this.filter = target.value)}
           />
-          <button type="button" data-do="add-destination" @click=${acts(() => this.#add(scene))}>
+          <button type="button" data-do="add-destination" @click=${handlerFor(() => this.#add(scene))}>
             ${t('activemq.add')}
           </button>
-          <button type="button" class="primary" data-do="send" @click=${acts(() => askSend({ kind, name: '' }))}>
+          <button type="button" class="primary" data-do="send" @click=${handlerFor(() => askSend({ kind, name: '' }))}>
             ${t('activemq.sendTitle')}
           </button>
         </div>
       </div>
-      ${kind === 'queue' ? queueTable(scene, found, acts) : [topicTable(scene, topics, acts), subscriberTable(scene, found, acts)]}
-      ${scheduleTable(jobs.length, scene.scheduled ?? 0, scheduled, acts)}
-      ${foreignSwitch(all.length - own.length, this)}`
+      ${kind === 'queue' ? queueTable(scene, shown, handlerFor) : [topicTable(scene, topics, handlerFor), subscriberTable(scene, shown, handlerFor)]}
+      ${scheduleTable(jobs.length, scene.scheduled ?? 0, scheduled, handlerFor)}
+      ${foreignSwitch(all.length - native.length, this)}`
   }
 
   /** @param {Scene} scene */
@@ -180,9 +184,11 @@ export class Destinations extends View {
    */
   #queue(scene, queue, { ids, rates, hasDeadLetters }) {
     const { name, type, subscription, exclusive } = queue
-    /** @type {(action: string, text: string, look: string, change: () => unknown) => unknown} */
-    const button = (action, text, look, change) =>
-      html`<button type="button" class=${look} data-do=${action} @click=${this.#acts(change)}>${text}</button>`
+    /** @type {(action: string, text: string, className: string, change: () => unknown) => unknown} */
+    const button = (action, text, className, change) =>
+      html`<button type="button" class=${className} data-do=${action} @click=${this.#handlerFor(change)}>
+        ${text}
+      </button>`
     const remove = async () => (await removeQueue(scene, queue)) && navigate(this.#list.address)
     const counts = Object.entries(countsOf(queue)).map(([id, count]) => ({
       id,

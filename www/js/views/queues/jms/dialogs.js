@@ -1,4 +1,4 @@
-// What changes destinations, for Play and Inspect. Each resolves with a true value after a change.
+// The dialogs that change destinations, for Play and Inspect. Each resolves with a true value after a change.
 import { html } from 'lit'
 import { t } from '../../../i18n/index.js'
 import { confirm } from '../../../kit/dialog.js'
@@ -71,10 +71,11 @@ const producersOf = (destination) =>
  */
 export function removeQueue(scene, queue) {
   const { name, type, subscription } = queue
-  // A client of JMS is not told that its queue is gone.
-  const isOwn = (/** @type {string} */ tag) => clientsOf('activemq').find(VHOST, ownerOf(tag)?.name ?? '')
-  if (scene.consumers.some((one) => one.queue === name && !one.label && !isOwn(one.tag)))
+  // Refuse while another program consumes the queue, because a JMS client is not told that its queue is gone.
+  const isOfPage = (/** @type {string} */ tag) => clientsOf('activemq').find(VHOST, ownerOf(tag)?.name ?? '')
+  if (scene.consumers.some((one) => one.queue === name && !one.label && !isOfPage(one.tag)))
     return void toast(t('activemq.inUse', { name: queueName(queue) }), 'bad')
+
   const text = t(
     type === 'stream'
       ? 'queues.deleteText.stream'
@@ -99,14 +100,14 @@ export const removeTopic = (name) =>
   })
 
 /**
- * Takes a destination out of the page's services, which would create it again.
+ * Removes a destination from the page's services, which would otherwise create it again.
  * @param {Destination} destination
  */
 async function forget(destination) {
   const clients = clientsOf('activemq')
-  const isIt = (/** @type {import('../../../services/types.js').Place} */ one) => isSamePlace(one, destination)
-  await clients.system(VHOST).forget(isIt)
-  if (clients.destinations.some(isIt)) await clients.setDestinations([destination], false)
+  const isDestination = (/** @type {import('../../../services/types.js').Place} */ one) => isSamePlace(one, destination)
+  await clients.system(VHOST).forget(isDestination)
+  if (clients.destinations.some(isDestination)) await clients.setDestinations([destination], false)
 }
 
 /**

@@ -45,7 +45,7 @@ export const JMS_FIELDS = {
   fitted(scene, chosen) {
     const all = destinationsOf(scene)
     const isPossible = chosen && all.some((one) => stompName(one) === stompName(chosen.to))
-    // A program may have made a queue whose name is too long for a setup.
+    // Check with a short name, since a program may have made a queue whose name is too long for a setup.
     const message = isPossible
       ? chosen
       : all[0] && { ...PARTS.activemq.message({ to: { ...all[0], name: 'x' } }, ''), to: all[0] }

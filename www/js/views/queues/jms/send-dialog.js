@@ -45,7 +45,7 @@ async function work(values) {
 function fields(form) {
   const text = (/** @type {string} */ name, /** @type {string} */ label, placeholder = '') =>
     field(form, name, { label, width: 16, placeholder })
-  const whole = (/** @type {string} */ name, /** @type {string} */ label) =>
+  const integer = (/** @type {string} */ name, /** @type {string} */ label) =>
     field(form, name, { label, type: 'number', width: 10 })
   return html`<div class="row">
       ${field(form, 'kind', { label: t('queues.type'), type: 'select', options: ['queue', 'topic'].map((value) => ({ value, label: t(`queues.jms.${value}`) })) })}
@@ -57,15 +57,16 @@ function fields(form) {
       <summary>${t('queues.headerTable')}</summary>
       <div class="row">
         ${field(form, 'mode', { label: 'JMSDeliveryMode', type: 'select', options: ['PERSISTENT', 'NON_PERSISTENT'] })}
-        ${whole('priority', 'JMSPriority')} ${whole('ttl', t('queues.ttl'))} ${text('correlation', 'JMSCorrelationID')}
-        ${text('type', 'JMSType')} ${text('replyTo', 'JMSReplyTo', '/queue/…')} ${text('group', 'JMSXGroupID')}
+        ${integer('priority', 'JMSPriority')} ${integer('ttl', t('queues.ttl'))}
+        ${text('correlation', 'JMSCorrelationID')} ${text('type', 'JMSType')}
+        ${text('replyTo', 'JMSReplyTo', '/queue/…')} ${text('group', 'JMSXGroupID')}
       </div>
     </details>
     <details data-more="schedule">
       <summary>${t('activemq.schedule')}</summary>
       <div class="row">
-        ${whole('delay', t('activemq.delay'))} ${whole('period', t('activemq.period'))}
-        ${whole('repeat', t('activemq.repeat'))} ${text('cron', t('activemq.cron'), '0 * * * *')}
+        ${integer('delay', t('activemq.delay'))} ${integer('period', t('activemq.period'))}
+        ${integer('repeat', t('activemq.repeat'))} ${text('cron', t('activemq.cron'), '0 * * * *')}
       </div>
     </details>`
 }

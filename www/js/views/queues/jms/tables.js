@@ -70,7 +70,7 @@ const selectorCell = (selector) =>
   selector ? html`<code title=${selector}>${clipped(selector, TEXT_MAX * 2)}</code>` : ''
 
 /**
- * The address of its page.
+ * The address of a queue's or subscription's page.
  * @param {Queue} queue
  */
 export const pageOf = ({ name, subscription }) =>
@@ -105,9 +105,9 @@ const countColumns = (...ids) =>
 /**
  * @param {Scene} scene
  * @param {Queue[]} rows
- * @param {ActionHandlerFactory} acts
+ * @param {ActionHandlerFactory} handlerFor
  */
-export function queueTable(scene, rows, acts) {
+export function queueTable(scene, rows, handlerFor) {
   const consumers = groupBy(scene.consumers, ({ queue }) => queue)
   const actions = (/** @type {Queue} */ queue) => {
     const { name, type, exclusive } = queue
@@ -118,7 +118,7 @@ export function queueTable(scene, rows, acts) {
             'send',
             t('play.send'),
             name,
-            acts(() => askSend({ kind: 'queue', name })),
+            handlerFor(() => askSend({ kind: 'queue', name })),
           )
         : '',
       type === 'stream'
@@ -127,13 +127,13 @@ export function queueTable(scene, rows, acts) {
             'purge',
             t('queues.purge'),
             name,
-            acts(() => purge(VHOST, name)),
+            handlerFor(() => purge(VHOST, name)),
           ),
       button(
         'delete',
         t('topics.delete'),
         name,
-        acts(() => removeQueue(scene, queue)),
+        handlerFor(() => removeQueue(scene, queue)),
       ),
     ]
   }
@@ -154,9 +154,9 @@ export function queueTable(scene, rows, acts) {
 /**
  * @param {Scene} scene
  * @param {Scene['exchanges']} rows
- * @param {ActionHandlerFactory} acts
+ * @param {ActionHandlerFactory} handlerFor
  */
-export function topicTable({ bindings }, rows, acts) {
+export function topicTable({ bindings }, rows, handlerFor) {
   const subscriptions = groupBy(bindings, ({ source }) => source)
   const actions = (/** @type {{ name: string }} */ { name }) => [
     isPlainName(name)
@@ -164,7 +164,7 @@ export function topicTable({ bindings }, rows, acts) {
           'send',
           t('play.send'),
           name,
-          acts(() => askSend({ kind: 'topic', name })),
+          handlerFor(() => askSend({ kind: 'topic', name })),
         )
       : '',
     subscriptions.has(name)
@@ -173,7 +173,7 @@ export function topicTable({ bindings }, rows, acts) {
           'delete',
           t('topics.delete'),
           name,
-          acts(() => removeTopic(name)),
+          handlerFor(() => removeTopic(name)),
         ),
   ]
   return panel('topics', t('nav.topics'), rows, ({ name }) => name, [
@@ -206,9 +206,9 @@ export function stateTag({ consumers }, { name, subscription }) {
 /**
  * @param {Scene} scene
  * @param {Queue[]} rows
- * @param {ActionHandlerFactory} acts
+ * @param {ActionHandlerFactory} handlerFor
  */
-export const subscriberTable = (scene, rows, acts) =>
+export const subscriberTable = (scene, rows, handlerFor) =>
   panel('subscribers', t('activemq.subscribers'), rows, ({ name }) => name, [
     nameColumn(),
     { id: 'state', label: t('queues.type'), cell: (queue) => stateTag(scene, queue) },
@@ -233,17 +233,17 @@ export const subscriberTable = (scene, rows, acts) =>
               'delete',
               t('topics.delete'),
               queueName(queue),
-              acts(() => removeQueue(scene, queue)),
+              handlerFor(() => removeQueue(scene, queue)),
             )
           : '',
     },
   ])
 
 /**
- * How a schedule goes on after its next time.
+ * Describes how a schedule repeats after its next delivery.
  * @param {Message} job
  */
-function repeats({
+function repetitionCell({
   properties: { AMQ_SCHEDULED_CRON: cron, AMQ_SCHEDULED_PERIOD: ms = 0, AMQ_SCHEDULED_REPEAT: repeat },
 }) {
   const count = Number(repeat)
@@ -253,7 +253,7 @@ function repeats({
 }
 
 /**
- * Shows what was recorded of a scheduled message, or else what its row knows.
+ * Opens a scheduled message from the recorded traffic. If it was not recorded, shows what its row has.
  * @param {Message} job
  */
 function openScheduled({ destination, due, properties, payload, payload_encoding: encoding, payload_bytes: size }) {
@@ -276,18 +276,18 @@ function openScheduled({ destination, due, properties, payload, payload_encoding
 
 /**
  * @param {number} shown the schedules that were read, of queues and topics
- * @param {number} count of all
+ * @param {number} count the number of all schedules
  * @param {Message[]} rows
- * @param {ActionHandlerFactory} acts
+ * @param {ActionHandlerFactory} handlerFor
  */
-export function scheduleTable(shown, count, rows, acts) {
+export function scheduleTable(shown, count, rows, handlerFor) {
   const text = (/** @type {Message} */ { payload }) => clipped(payload, TEXT_MAX) || '␣'
   const remove = (/** @type {Message} */ job) =>
     button(
       'delete',
       t('topics.delete'),
       text(job),
-      acts(() => removeSchedule(String(job.properties.scheduledJobId), text(job))),
+      handlerFor(() => removeSchedule(String(job.properties.scheduledJobId), text(job))),
     )
   /** @type {Column<Message>[]} */
   const columns = [
@@ -301,7 +301,7 @@ export function scheduleTable(shown, count, rows, acts) {
           <bdi>${text(job)}</bdi>
         </button>`,
     },
-    { id: 'repeats', label: t('activemq.repeat'), cell: repeats },
+    { id: 'repeats', label: t('activemq.repeat'), cell: repetitionCell },
     { id: 'actions', label: '', cell: remove },
   ]
   const note = count > shown ? t('inspect.someSchedules', { shown, count }) : ''
