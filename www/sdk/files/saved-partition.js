@@ -19,11 +19,13 @@ export class SavedPartition {
   #entry
   #output
   #pause
+
   /**
    * Counts the committed records. It also refuses what `restore` would refuse, so that such a problem shows while the
    * cluster still exists.
    */
   #reader = new FilesReader(true)
+
   /** @type {string[]} */
   #written = []
   #logBytes = 0

@@ -22,6 +22,7 @@ export class Attempt {
    * The tag of its delivery. It is 0 once the job is lost, because the next server may give that tag to another job.
    */
   tag
+
   isCancelled = false
   /** True once the attempt's outcome is being reported. */
   isOver = false

@@ -5,7 +5,8 @@
 // that owns the cluster watches these hosts, and tells the brokers which have ended. The coordinator compares the host
 // as it aborts, so a successor with the same transactional id is never fenced.
 //
-// Claiming the transactional id at `connect` would also end such a transaction, but a standby instance would then fence the active one.
+// Claiming the transactional id at `connect` would also end such a transaction, but a standby instance would then fence
+// the active one.
 import { isCached } from './cached-tabs.js'
 import { hostOf, tabOf } from './client-hosts.js'
 

@@ -1,6 +1,7 @@
 // Partitions take turns at a consumer's handler, so that a long batch of one does not starve the others.
 //
-// After 100 ms, or before a retry, the rest of the batch is given back. The Rust consumer keeps those records, so they need no second fetch.
+// After 100 ms, or before a retry, the rest of the batch is given back. The Rust consumer keeps those records, so they
+// need no second fetch.
 import { breakIfDue } from '../common/index.js'
 
 /** How long a turn lasts, in ms. Then the rest of its batch is given back, so that no other partition waits long. */
@@ -25,6 +26,7 @@ export class Turn {
    * the other work for a small record.
    */
   #now = this.#beganAt
+
   #firstOffset
   #slowLimitMs
 

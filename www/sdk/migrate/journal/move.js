@@ -8,7 +8,8 @@
 // 3. Tombstones delete the keys that only the target has, and the positions in topics are translated.
 // 4. When the states are equal and all steps of the migration are verified, the marker is deleted.
 //
-// The journals are compared by key, because a running queue server rewrites and trims its journal, which changes the offsets.
+// The journals are compared by key, because a running queue server rewrites and trims its journal, which changes the
+// offsets.
 import { journalBatch, journalFence, journalMarker, queuePositionRecord } from '../../tabmq.js'
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError } from '../../base/index.js'
 import { askAllUntil, topicIdOf } from '../../kafka/index.js'

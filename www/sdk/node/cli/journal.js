@@ -158,7 +158,7 @@ export class JournalCommand {
     return this.#ports.close()
   }
 
-  /** @param {import('../../amqp/messages.js').ServicePort} queues */
+  /** @param {import('../../amqp/messages.js').QueuesHandle} queues */
   async #serve(queues) {
     const { journal, refusesGuest, hint } = this.#settings
     if (this.#isServing) return

@@ -7,7 +7,7 @@ import { VERSION } from './data-folder.js'
 import { Generations, checksumOf } from './generations.js'
 import { holderOf } from './lock.js'
 
-/** @typedef {import('../../salvage/salvage.js').StoredManifest} StoredManifest */
+/** @typedef {import('../../salvage/salvage.js').StoredCluster} StoredCluster */
 
 /** No broker writes a larger file. */
 const FILE_BYTES_MAX = 256 << 20
@@ -23,7 +23,7 @@ const MISMATCHES = {
 
 /**
  * @param {string} givenPath its path
- * @param {(stored: StoredManifest) => Promise<import('../../index.js').SalvageReport>} work
+ * @param {(stored: StoredCluster) => Promise<import('../../index.js').SalvageReport>} work
  */
 export async function readFolder(givenPath, work) {
   const path = resolve(givenPath)
@@ -75,9 +75,9 @@ export function storedIn(path) {
 
 /** Read-only access to a data folder that no cluster runs on. */
 class FolderReader {
-  /** @type {StoredManifest['brokers']} */
+  /** @type {StoredCluster['brokers']} */
   brokers = []
-  /** @type {StoredManifest['failures']} */
+  /** @type {StoredCluster['failures']} */
   failures = new Map()
   /** @type {{ path: string, size: number }[]} */
   #blobs = []

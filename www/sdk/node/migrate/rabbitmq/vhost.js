@@ -32,6 +32,7 @@ export class VhostMove {
    * @type {Set<string>}
    */
   done = new Set()
+
   #context
   #name
   #policies
