@@ -11,7 +11,7 @@ import { untilWith } from '../support/pages/until.js'
 import { WINE, inWindows, openWindows } from '../support/wine.mjs'
 
 const until = untilWith({ timeoutMs: 60_000, pauseMs: 200 })
-const QUICK = ['package/node/registry-port', 'package/node/data-folder', 'clients/kafka/logins/logins']
+const QUICK = ['package/node/ports/registry-port', 'package/node/folders/data-folder', 'clients/kafka/logins/logins']
 
 /** Copies the working copy as Git for Windows checks it out, where a link is a file with its target. */
 function checkOut(folder) {

@@ -29,7 +29,7 @@ export class Logs {
   /** True if a search has begun or advanced. The next poll can then find out more, even if the cluster is idle. */
   hasNewProbes = false
 
-  /** True if a client other than tabmq's own is fetching. */
+  /** True if a client other than tabmq's own has fetched, and is still connected. */
   hasForeignReaders
 
   #topics

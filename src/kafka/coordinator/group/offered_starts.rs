@@ -13,6 +13,9 @@ use crate::partition_for;
 
 /// Removes the offers for partitions that have an offset, also in an open transaction. The response
 /// then lacks these partitions, so this is only for requests of tabmq's own clients.
+///
+/// If the other commit is then lost or aborted, the partition's member still has its own position,
+/// and commits again.
 pub fn drop_late_offers(groups: &GroupCoordinator, request: &mut OffsetCommitRequest) {
     let group = request.group_id.as_str();
     let Some(shard) = groups.shard(partition_for(group, groups.offsets_partitions())) else {

@@ -2,10 +2,10 @@
 
 let hasLinger = false
 
-/** @param {number} lingerMs of a new producer */
+/** @param {number} lingerMs of a producer that begins to send */
 export function noteLinger(lingerMs) {
   hasLinger ||= lingerMs > 0
 }
 
-/** True if a producer of this thread was made with the option `linger`. */
+/** True if a producer of this thread has sent with the option `linger`. */
 export const mayLinger = () => hasLinger
