@@ -133,7 +133,7 @@ pub fn error_in(response: &Response) -> Option<String> {
     ErrorCode::try_from_code(code).map(wire_name)
 }
 
-/// What the frames of an API are for, unless they carry records or an error.
+/// The purpose of an API's frames, unless they carry records or an error.
 pub fn about(api: ApiKey) -> FramePurpose {
     use ApiKey::*;
     match api {

@@ -24,7 +24,7 @@ pub struct Ledger {
     /// Without those of internal topics.
     pub partitions: BTreeMap<TopicPartition, Partition>,
     pub groups: BTreeMap<Name, GroupProgress>,
-    /// Of the copies that consumers have written: see `Service::onward`.
+    /// The routes of the copies that consumers have written: see `Service::onward`.
     pub routes: BTreeMap<RecordId, Name>,
     /// Counts by a figure's name and its subject, such as `("errors", "NOT_ENOUGH_REPLICAS")`.
     pub counts: BTreeMap<(&'static str, String), i64>,
@@ -154,7 +154,7 @@ pub struct GroupProgress {
     pub times: BTreeMap<RecordId, u32>,
     /// The records in the order in which they were first processed.
     pub order: Vec<RecordId>,
-    /// Of a share group: the start offsets.
+    /// For a share group, these are the start offsets.
     pub committed: BTreeMap<TopicPartition, Offset>,
     /// Since when nobody reads a partition that a member had.
     pub unowned: BTreeMap<TopicPartition, i32>,

@@ -74,7 +74,7 @@ impl Example<'_> {
     fn object(&mut self, node: &Node) -> Option<String> {
         let mut members = Vec::new();
 
-        // Of each union, take the first branch, or the second if the first only allows null.
+        // For each union, take the first branch, or the second if the first only allows null.
         let choices = UNIONS.map(|union| {
             node.all(union)
                 .take(2)

@@ -70,7 +70,7 @@ pub fn quoted(text: &str) -> String {
     serde_json::to_string(text).unwrap_or_default()
 }
 
-/// As much of a text as fits in an error message.
+/// The beginning of a text, cut to fit in an error message.
 pub fn excerpt(text: &str) -> String {
     text.char_indices()
         .nth(120)

@@ -81,7 +81,7 @@ export interface JournalOptions extends QueuesOptions {
   standby?: boolean
   /** A standby takes over after this long without a heartbeat of this server, in ms: 500 to 1800000. Default: 6000. */
   sessionTimeout?: number
-  /** As for `createCluster`. Give a standby the same version as the active server. */
+  /** The same as for `createCluster`. Give a standby the same version as the active server. */
   rabbitmqVersion?: string | number
 }
 
@@ -174,7 +174,7 @@ export interface Queues<State = QueuesState> extends AsyncDisposable {
    * @param path with escapes: `/api/queues/%2F/orders`
    */
   api<Body = any>(method: string, path: string, body?: unknown, login?: Login): Promise<{ status: number; body: Body }>
-  /** As `api`, but the response's body is its JSON text, which keeps integers of 64 bits. */
+  /** Like `api`, but the response's body is its JSON text, which keeps integers of 64 bits. */
   request(request: {
     method: string
     path: string

@@ -121,11 +121,11 @@ export interface ListOptions {
 export interface ListedJob<Data = unknown> {
   id: string
   state: keyof JobCounts
-  /** As in {@link FailedJob}. */
+  /** The same as in {@link FailedJob}. */
   data: Data
   /** How many attempts have failed. */
   attempts: number
-  /** What the running handler has reported, or 0. */
+  /** The progress that the running handler has reported, or 0. */
   progress: number
   /** That of the last failed attempt, or of the response that has paused the jobs. */
   error?: JobError
@@ -147,7 +147,7 @@ export interface JobList<Data = unknown> {
 
 export interface JobDone {
   id: string
-  /** What the handler has returned, as JSON of up to 1 MiB. Undefined for an HTTP response. */
+  /** The value that the handler has returned, as JSON of up to 1 MiB. Undefined for an HTTP response. */
   result: unknown
   /** Why the result is missing, if it is too large or no JSON. The job is done all the same. */
   error?: Error
@@ -237,7 +237,7 @@ export interface Jobs<Data = unknown, Received = Data> extends AsyncDisposable {
   pause(): Promise<void>
   /** Ends any pause at once, also one for a status. */
   resume(): Promise<void>
-  /** Of all tabs. */
+  /** Counts the jobs of all tabs. */
   counts(): Promise<JobsSnapshot>
   /** The last known counts. It is the same object until they change. */
   readonly getSnapshot: () => JobsSnapshot

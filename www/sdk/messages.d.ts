@@ -217,7 +217,7 @@ export type FromLender =
   | { type: 'hello'; version: number; module: WebAssembly.Module; servers: string[] }
   /** The connection was refused, or its broker is gone. */
   | { type: 'closed'; id: number }
-  /** As in `ClusterEnd`, at each change. */
+  /** The same as in `ClusterEnd`, at each change. */
   | { type: 'storageProblem'; text?: string }
   /** A reset or restore has deleted all jobs. */
   | { type: 'reset' }

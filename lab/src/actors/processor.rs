@@ -25,7 +25,7 @@ pub struct Processor {
     pub spec: Rc<ConsumerSpec>,
     pub tasks: VecDeque<Task>,
     pub writer: Option<RecordWriter>,
-    /// When the present attempt at the first task began, or will begin.
+    /// The time at which the present attempt at the first task began, or will begin.
     since: Option<i32>,
 }
 

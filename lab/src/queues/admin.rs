@@ -17,7 +17,7 @@ use crate::hosts::CommandResult;
 use crate::observed::ObservedWorld;
 use crate::operator::{OPERATOR, refuse};
 
-/// Of exchanges, and of queues.
+/// The most exchanges, and the most queues.
 pub const NAMES_MAX: usize = 8;
 pub const BINDINGS_MAX: usize = 32;
 

@@ -65,7 +65,7 @@ pub struct Ledger {
     counts: BTreeMap<Counter, BTreeMap<CountKey, usize>>,
     /// Published, and not routed yet.
     pub under_way: BTreeSet<i32>,
-    /// What the server has, ready or unacked, by queue and the server's id.
+    /// The messages that the server has, ready or unacked, by queue and the server's id.
     held: BTreeMap<(Name, u64), i32>,
     /// The server's last id of each message in each queue.
     ids: BTreeMap<(i32, Name), u64>,

@@ -180,7 +180,7 @@ impl QueueSide {
         ]
     }
 
-    /// What the page draws.
+    /// The scene that the page draws.
     pub fn scene(&self) -> Value {
         let state = match (self.state, self.host.state(self.host.newest())) {
             (Process::Running, Some(State::Running)) => "running",

@@ -32,7 +32,7 @@ choices! {
 }
 
 impl ExchangeType {
-    /// As on the wire.
+    /// The name, as it is sent on the wire.
     pub fn name(self) -> &'static str {
         match self {
             Self::Direct => "direct",

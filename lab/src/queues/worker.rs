@@ -28,7 +28,7 @@ const RETRIES: &str = "tabmq_retries";
 pub struct Worker {
     spec: Rc<WorkerSpec>,
     pub tasks: VecDeque<Task>,
-    /// When the present attempt at the first task began, or will begin.
+    /// The time at which the present attempt at the first task began, or will begin.
     since: Option<i32>,
     /// When each message of `failsOn` failed first.
     failed_at: BTreeMap<i32, i32>,

@@ -25,7 +25,7 @@ pub enum Event {
     /// A client has connected to a broker.
     Accepted(BrokerId, TcpStream),
     Received(BrokerId, u64, Bytes),
-    /// A client's socket has taken bytes.
+    /// Bytes have been written to a client's socket.
     Taken(BrokerId, u64, usize),
     Closed(BrokerId, u64),
     Kill(BrokerId, Sender<Result<(), String>>),

@@ -127,7 +127,7 @@ class Reader {
   #forget
   /** @type {{ payload: EachBatchPayload, taken: number, release: () => void } | null} */
   #held = null
-  /** When the app took the first message of the batch. */
+  /** The time at which the app took the first message of the batch. */
   #turnBeganAt = 0
   /** True from the delivery of a message until the app commits it or asks for the next. */
   #isWorking = false

@@ -15,7 +15,7 @@ use tabmq_sasl::{Mechanism, Secret};
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 pub struct SaslLoginHost(Login);
 
-/// What the host must do after bytes have arrived from the broker.
+/// The actions that the host must take after bytes have arrived from the broker.
 #[cfg_attr(feature = "app", wasm_bindgen(getter_with_clone, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(getter_with_clone))]
 #[derive(Default)]

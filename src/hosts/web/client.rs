@@ -132,7 +132,7 @@ impl<C: Client + 'static> Engine<C> {
             .await
     }
 
-    /// As `call`, for a call that `start` begins with a method of the client.
+    /// Like `call`, for a call that `start` begins with a method of the client.
     pub(super) async fn call_with(
         self: Rc<Self>,
         start: impl FnOnce(&mut C, Instant, CallId),
@@ -195,7 +195,7 @@ impl<C: Client + 'static> Engine<C> {
         self.turn();
     }
 
-    /// As `tell_machine`, for a call that is made for each record: further calls in the same
+    /// Like `tell_machine`, for a call that is made for each record: further calls in the same
     /// millisecond share a turn.
     pub(super) fn tell_often(&self, call: C::Call) {
         let now = clock::now();
@@ -321,7 +321,7 @@ impl<C: Client + 'static> Engine<C> {
         });
         port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
 
-        // The first number tells the broker that this client reports the bytes it has taken.
+        // The first number tells the broker that this client reports the bytes it has consumed.
         port.post_message(&JsValue::from(0))?;
         self.ports.borrow_mut().insert(
             conn,

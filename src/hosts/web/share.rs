@@ -122,7 +122,7 @@ impl ShareConsumerHost {
         });
     }
 
-    /// As `finish` for `count` consecutive deliveries, which are all accepted.
+    /// Like `finish` for `count` consecutive deliveries, which are all accepted.
     pub fn accept(&self, first: f64, count: u32) {
         let now = clock::now();
         let mut calls =
@@ -142,7 +142,7 @@ impl ShareConsumerHost {
         self.engine.tell_often(last);
     }
 
-    /// As `finish`, but resolves when the broker has stored it. `outcome` 4 extends the record's
+    /// Like `finish`, but resolves when the broker has stored it. `outcome` 4 extends the record's
     /// lock.
     pub fn acknowledge(&self, delivery: f64, outcome: u8) -> Promise {
         let outcome = outcome_of(outcome);

@@ -402,7 +402,7 @@ impl Connections {
         }
     }
 
-    /// The client has taken `bytes` more bytes of its responses.
+    /// The client has consumed `bytes` more bytes of its responses.
     pub fn taken(&mut self, conn: Conn, bytes: usize) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
             inbound.untaken = inbound.untaken.saturating_sub(bytes);

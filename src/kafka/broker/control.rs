@@ -233,8 +233,8 @@ impl Broker {
         );
     }
 
-    /// As `commit`, for the values of records. `reply` has the response, and then the refusal for a
-    /// lost leadership.
+    /// Like `commit`, for the values of records. `reply` has the response, and then the refusal for
+    /// a lost leadership.
     pub(super) fn append(
         &mut self,
         now: Instant,

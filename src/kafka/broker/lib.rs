@@ -115,8 +115,8 @@ pub enum Input {
         /// The bytes. A frame begins with its length.
         bytes: Bytes,
     },
-    /// A client has taken bytes of its responses. A host may report them in sums of at most half of
-    /// `SEND_BUFFER_BYTES`.
+    /// A client has consumed bytes of its responses. A host may report them in sums of at most half
+    /// of `SEND_BUFFER_BYTES`.
     Taken {
         /// The client's connection.
         by: Conn,

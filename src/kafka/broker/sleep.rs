@@ -1,4 +1,4 @@
-//! An idle cluster *sleeps*: the timers by which brokers notice each other's failure stand still,
+//! An idle cluster *sleeps*: the timers by which brokers notice each other's failure are suspended,
 //! and so heartbeats and empty fetches cease. Everything else goes on: a broker serves its clients,
 //! and keeps their timers and those of its logs.
 //!

@@ -75,7 +75,7 @@ pub fn version_max(protocol: TransactionProtocol, api: ApiKey) -> i16 {
     }
 }
 
-/// As `error_of`, for the user: with the topic that was denied, or the version that is missing.
+/// Like `error_of`, for the user: with the topic that was denied, or the version that is missing.
 pub fn failure_of(
     net: &Net,
     api: ApiKey,

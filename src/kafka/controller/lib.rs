@@ -247,7 +247,7 @@ impl Controller {
         self.decide_election(record, unclean, decision);
     }
 
-    /// As `decide`, where the caller knows whether the record's new leader may lack committed
+    /// Like `decide`, where the caller knows whether the record's new leader may lack committed
     /// records.
     fn decide_election(&mut self, record: MetadataRecord, unclean: bool, decision: &mut Decision) {
         let mut changes = Changes::default();

@@ -65,7 +65,7 @@ pub enum IoOp {
         /// True if the operation is `Done` only once it is flushed to the disk, where the storage
         /// can tell.
         flush: bool,
-        /// What the chunks may use of the reserve.
+        /// The part of the reserve that the chunks may use.
         claim: Claim,
     },
     /// Reads chunks in order. The first one has the greatest base at or below `from`; if there is
@@ -127,7 +127,7 @@ pub enum IoOp {
         key: String,
         /// The value.
         value: Bytes,
-        /// As for `Append`.
+        /// The same flag as in `Append`.
         flush: bool,
     },
 }

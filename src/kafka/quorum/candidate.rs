@@ -14,7 +14,7 @@ pub(super) struct Candidacy {
     pub(super) leader: Option<BrokerId>,
     pub(super) granted: SortedSet<BrokerId>,
     pub(super) rejected: SortedSet<BrokerId>,
-    /// When the vote ends without a majority.
+    /// The time at which the vote ends without a majority.
     pub(super) ends_at: Instant,
     /// Voters that could not be reached, with the time of the next attempt.
     pub(super) ask_again: SortedMap<BrokerId, Instant>,

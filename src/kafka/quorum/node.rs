@@ -209,7 +209,7 @@ impl Node {
             .is_none_or(|recheck| recheck.heard.contains(&voter))
     }
 
-    /// Between one and two election timeouts, at random, so that the voters do not all start an
+    /// A random time between one and two election timeouts, so that the voters do not all start an
     /// election at the same time.
     pub(super) fn random_election_timeout(&mut self) -> Duration {
         let base = self.config.quorum_election_timeout().as_millis() as u64;

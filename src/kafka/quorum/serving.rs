@@ -27,7 +27,7 @@ use super::{FETCH_BYTES, Quorum, SnapshotId, topic_name};
 enum Divergence {
     /// At the end of this epoch in the leader's log.
     Epoch(LeaderEpoch, Offset),
-    /// Before the beginning of the leader's log: the follower needs this snapshot.
+    /// The offset lies before the leader's log, so the follower needs this snapshot.
     Snapshot(SnapshotId),
 }
 

@@ -60,7 +60,7 @@ pub(super) struct Snapshots {
     bytes_max: u64,
     /// A new snapshot is due when the last one is this old; zero: never.
     interval: Duration,
-    /// When the last snapshot was completed, or when the node started.
+    /// The time at which the last snapshot was completed, or at which the node started.
     made_at: Instant,
     /// When to write again; set while storage fails.
     retry_at: Option<Instant>,
@@ -188,8 +188,8 @@ impl Snapshots {
         self.start = self.latest().map(|snapshot| snapshot.id);
     }
 
-    /// When the next snapshot is due; `None` without new records, or while a snapshot is being
-    /// written.
+    /// The time at which the next snapshot is due; `None` without new records, or while a snapshot
+    /// is being written.
     pub(super) fn due_at(&self, replayed: Offset) -> Option<Instant> {
         let end = self
             .latest()

@@ -530,7 +530,7 @@ impl ReplicaManager {
         end
     }
 
-    /// As `append_as_leader`, but followers get the records only with `end_appends`: all appends
+    /// Like `append_as_leader`, but followers get the records only with `end_appends`: all appends
     /// until then in one response, and so in one write.
     pub fn append_one_of_several(
         &mut self,

@@ -45,7 +45,7 @@ pub struct Span {
     pub location: Location,
 }
 
-/// What the broker's index says about a span. Among copies of a batch, the one whose status comes
+/// The status of a span in the broker's index. Among copies of a batch, the one whose status comes
 /// first here is preferred.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum IndexStatus {

@@ -102,7 +102,7 @@ struct PartitionEntry {
     retry_at: Option<Instant>,
     /// Changed only by `change_cache`.
     cache: Cache,
-    /// When the cache was last filled or used.
+    /// The time at which the cache was last filled or used.
     used_at: Instant,
     /// Records are being read into the cache.
     is_reading: bool,
@@ -140,7 +140,7 @@ struct Fetch {
     /// The partition of its session with which it begins. `None` if it has no partitions.
     first: Option<LogId>,
     deadline: Instant,
-    /// Before the deadline, the member wants no fewer.
+    /// The fewest bytes that the member wants before the deadline.
     bytes_min: usize,
     bytes_max: usize,
     records_max: i64,

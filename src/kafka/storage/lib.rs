@@ -92,7 +92,7 @@ pub async fn open_logs(storage: &impl Storage, now: Instant) -> Result<Opened, I
     open_logs_with(storage, now, &mut |_, _| {}).await
 }
 
-/// As `open_logs`, and shows the scanned chunks to `inspect`.
+/// Like `open_logs`, but also shows the scanned chunks to `inspect`.
 pub async fn open_logs_with(
     storage: &impl Storage,
     now: Instant,

@@ -51,7 +51,7 @@ enum State {
     Closed,
 }
 
-/// What the channel does when its next barrier returns.
+/// The action that the channel takes when its next barrier returns.
 #[derive(Debug, Clone)]
 enum Reply {
     Send(Option<Method>),

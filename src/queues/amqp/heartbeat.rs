@@ -7,7 +7,7 @@ use tabmq_base::time::{Duration, Instant};
 /// intervals.
 const SILENT_SAMPLES_MAX: u8 = 4;
 
-/// What the connection must do after a sample of its traffic.
+/// The action that the connection must take after a sample of its traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HeartbeatAction {
     Nothing,

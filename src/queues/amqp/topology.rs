@@ -11,7 +11,7 @@ use crate::outbox::count;
 #[derive(Debug, Clone)]
 pub struct Topology {
     session: SessionId,
-    /// What the empty name of a queue stands for.
+    /// The last declared queue, for which an empty queue name stands.
     last_declared: Option<Name>,
 }
 

@@ -18,8 +18,8 @@ pub struct Open {
     pub properties: Value,
 }
 
-/// A client's wish for a link. A dialect changes the termini and the properties to what is in
-/// effect, and accepts it with these.
+/// A client's request to attach a link. A dialect changes the termini and the properties to what is
+/// in effect, and accepts it with these.
 #[derive(Debug, Clone)]
 pub struct Attach {
     /// The channel of its session.

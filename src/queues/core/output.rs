@@ -13,7 +13,7 @@ use crate::{
 /// The answer to a queue's declaration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Declared {
-    /// As asked for, or generated.
+    /// The name that was asked for, or a generated one.
     pub name: Name,
     /// Messages that wait for a consumer; for a stream, its records.
     pub ready: u64,
@@ -54,7 +54,7 @@ pub enum Output {
     Confirm {
         /// The publisher.
         session: SessionId,
-        /// As given to `publish`.
+        /// The ticket that was given to `publish`.
         ticket: u64,
         /// False if a queue has refused it. The others keep their copies.
         accepted: bool,

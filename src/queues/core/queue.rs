@@ -74,7 +74,7 @@ pub(crate) struct Source {
     pub positions: Positions,
 }
 
-/// How far a queue has taken the records of its `x-kafka-topic`.
+/// How far a queue has consumed the records of its `x-kafka-topic`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Positions {
     /// The topic in which the offsets hold; 0 if that is not known. A topic that is created again

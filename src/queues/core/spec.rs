@@ -15,7 +15,7 @@ pub struct Client {
     pub name: String,
     /// A name such as `AMQP 0-9-1`. `None` for a connection that the management API does not list.
     pub protocol: Option<&'static str>,
-    /// What the client says about itself.
+    /// The properties with which the client describes itself.
     pub properties: Table,
     /// False for the server's own work, to which no permissions apply.
     pub is_checked: bool,
@@ -52,7 +52,7 @@ pub struct ExchangeSpec {
 pub struct QueueSpec {
     /// It survives a restart, unless it is exclusive.
     pub durable: bool,
-    /// Only its connection may use it, and it is deleted when that closes.
+    /// True if only the declaring connection may use the queue. It is deleted when that closes.
     pub exclusive: bool,
     /// It is deleted when its last consumer ends.
     pub auto_delete: bool,

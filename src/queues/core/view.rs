@@ -27,7 +27,7 @@ pub struct Counters {
 pub struct ExchangeView<'a> {
     /// Empty for the default exchange.
     pub name: &'a Name,
-    /// As it was declared.
+    /// The exchange as it was declared.
     pub spec: &'a ExchangeSpec,
     /// The policy that applies, with its name.
     pub policy: Option<(&'a Name, &'a Policy)>,
@@ -40,7 +40,7 @@ pub struct ExchangeView<'a> {
 pub struct QueueView<'a> {
     /// Its name in its virtual host.
     pub name: &'a Name,
-    /// As it was declared.
+    /// The queue as it was declared.
     pub spec: &'a QueueSpec,
     /// What its arguments and its policy amount to.
     pub settings: &'a QueueSettings,

@@ -12,7 +12,7 @@ const COPIED_BELOW: usize = 64 << 10;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
     Open,
-    /// What the client still sends is dropped.
+    /// Anything that the client still sends is dropped.
     Draining,
     Closed,
 }
@@ -20,7 +20,7 @@ enum Phase {
 /// What a protocol reads from and writes to.
 #[derive(Debug, Clone)]
 pub struct Link {
-    /// What the client has sent, from the beginning of the next frame.
+    /// The bytes that the client has sent, from the beginning of the next frame.
     pub input: BytesMut,
     /// What is to be sent.
     pub output: Vec<u8>,

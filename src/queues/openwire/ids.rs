@@ -73,7 +73,7 @@ impl Id {
             .long(self.session);
     }
 
-    /// As Java prints it.
+    /// The id as Java prints it.
     pub fn text(&self) -> String {
         format!(
             "{}:{}:{}",

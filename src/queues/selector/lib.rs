@@ -67,7 +67,7 @@ impl Selector {
         }))
     }
 
-    /// As it was given to `parse`.
+    /// The text that was given to `parse`.
     pub fn text(&self) -> &str {
         &self.text
     }

@@ -105,7 +105,7 @@ fn parse_double(text: &str) -> Option<f64> {
         .then(|| digits.parse().ok())?
 }
 
-/// As Java prints it.
+/// Formats an operand as Java prints it.
 impl fmt::Display for Operand<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

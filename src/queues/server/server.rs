@@ -426,7 +426,7 @@ impl Server {
         self.queues.as_ref()
     }
 
-    /// What the server is doing.
+    /// The server's current state.
     pub fn state(&self) -> &State {
         &self.state
     }

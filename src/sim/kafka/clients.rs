@@ -122,8 +122,8 @@ impl<C: Client> Handle<C> {
 struct RunningClient {
     id: usize,
     client: Rc<RefCell<dyn AnyClient>>,
-    /// When the client needs a tick. It is shared with the client, because `Clients::step` reads it
-    /// for every client before every step.
+    /// The time at which the client needs a tick. It is shared with the client, because
+    /// `Clients::step` reads it for every client before every step.
     wake_at: Rc<Cell<Option<Instant>>>,
 }
 

@@ -19,7 +19,7 @@ pub struct ComputerFault {
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Kind {
-    /// Nothing runs and all monotonic clocks stand still, so processes see only that the date has
+    /// Nothing runs and all monotonic clocks stop, so processes see only that the date has
     /// moved on.
     Sleep { ms: i64 },
     /// The wall clock is set, and stays so.

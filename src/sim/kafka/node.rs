@@ -10,7 +10,7 @@ use tabmq_broker::{Broker, Input};
 
 use super::storage::FaultyStorage;
 
-/// A steady clock: it never goes back, but it may stand still, and jump ahead.
+/// A steady clock: it never goes back, but it may stop, and jump ahead.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Clock {
     /// How far this clock is ahead of the world's time.
@@ -27,7 +27,7 @@ impl Clock {
             .unwrap_or_else(|| Instant(now.0.saturating_add_signed(self.ahead_ms)))
     }
 
-    /// The world's time at which this clock will show `at`; `None` if the clock stands still before
+    /// The world's time at which this clock will show `at`; `None` if the clock stops before
     /// that.
     pub(super) fn shows_at(&self, now: Instant, at: Instant) -> Option<Instant> {
         match self.stopped_at {
@@ -89,12 +89,13 @@ pub(super) struct Node {
     /// `None` while the broker is stopped or crashed.
     pub(super) broker: Option<Broker>,
     pub(super) incarnation: u64,
-    /// When the current incarnation started, in the world's time.
+    /// The time at which the current incarnation started, in the world's time.
     pub(super) started_at: Instant,
-    /// When the broker needs its next tick, in the world's time.
+    /// The time at which the broker needs its next tick, in the world's time.
     pub(super) wake_at: Option<Instant>,
     pub(super) clock: Clock,
-    /// When the pause began, by the broker's clock. During a pause the host holds all inputs back.
+    /// The time at which the pause began, by the broker's clock. During a pause the host holds all
+    /// inputs back.
     pub(super) paused_at: Option<Instant>,
     /// The inputs that arrived during the pause.
     pub(super) held: VecDeque<Input>,

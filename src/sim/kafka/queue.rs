@@ -85,7 +85,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// As `pop`, if `chosen` accepts the first event.
+    /// Like `pop`, if `chosen` accepts the first event.
     pub(super) fn pop_if(
         &mut self,
         until: Instant,

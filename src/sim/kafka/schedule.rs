@@ -144,7 +144,7 @@ impl Schedule {
         self.due.sort_by(|a, b| b.cmp(a));
     }
 
-    /// When the next fault begins or ends; `None` when all are over.
+    /// The time at which the next fault begins or ends; `None` when all are over.
     pub fn next_at(&self) -> Option<Instant> {
         earliest(
             self.due.last().map(|due| due.at),

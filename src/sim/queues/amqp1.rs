@@ -214,7 +214,7 @@ impl Amqp1Client {
         }
     }
 
-    /// What the server has sent next.
+    /// Takes the next item that the server has sent.
     pub fn pop(&mut self) -> Option<Incoming> {
         self.received.pop_front()
     }

@@ -299,7 +299,7 @@ impl Harness {
         self.send_on(socket, CHANNEL, method);
     }
 
-    /// As `send`, on any channel.
+    /// Like `send`, on any channel.
     pub fn send_on(&mut self, socket: SocketId, channel: u16, method: Method) {
         self.peer(socket).client.send(channel, &method);
         self.flush(socket);
@@ -310,7 +310,7 @@ impl Harness {
         self.call_on(socket, CHANNEL, method)
     }
 
-    /// As `call`, on any channel.
+    /// Like `call`, on any channel.
     pub fn call_on(&mut self, socket: SocketId, channel: u16, method: Method) -> Method {
         self.send_on(socket, channel, method);
         self.reply(socket, channel).method
@@ -336,7 +336,7 @@ impl Harness {
         self.publish_on(socket, CHANNEL, message, false);
     }
 
-    /// As `publish`, on any channel.
+    /// Like `publish`, on any channel.
     pub fn publish_on(
         &mut self,
         socket: SocketId,

@@ -257,7 +257,7 @@ impl Host {
         self.connect_to(now, ProtocolKind::Amqp)
     }
 
-    /// As `connect`, for any protocol.
+    /// Like `connect`, for any protocol.
     pub fn connect_to(&mut self, now: Instant, protocol: ProtocolKind) -> SocketId {
         self.connect_as(now, protocol.into())
     }

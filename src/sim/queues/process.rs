@@ -148,7 +148,7 @@ impl Process {
             .is_some()
     }
 
-    /// When the next turn is due.
+    /// The time at which the next turn is due.
     pub(crate) fn next_at(&self) -> Option<Instant> {
         let at = if self.inputs.is_empty() {
             self.wake_at

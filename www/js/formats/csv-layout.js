@@ -9,7 +9,7 @@ const DELIMITERS = ['\t', ';', ',', '|']
 /**
  * @typedef {object} Layout
  * @property {string} delimiter
- * @property {number} line of the table's first row
+ * @property {number} line the line number of the table's first row
  * @property {number} width the number of columns
  * @property {boolean} isPadded the spaces around a cell are not part of it
  * @property {boolean} hasHeader

@@ -69,7 +69,7 @@ export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) 
  * True if two quotes of a TSV file are plain text in different rows, and not one quoted cell. The sign is that the tabs
  * between them complete each row.
  * @param {string} quoted
- * @param {number} column of the first quote
+ * @param {number} column the column of the first quote
  * @param {number} [width]
  */
 function spansRows(quoted, column, width) {
@@ -152,7 +152,7 @@ export class Table {
 
   /**
    * Names the columns.
-   * @param {string[]} cells of the first row
+   * @param {string[]} cells the cells of the first row
    * @param {number} line
    */
   #nameColumns(cells, line) {

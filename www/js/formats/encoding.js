@@ -30,7 +30,7 @@ export class EncodingError extends ParseError {
   /**
    * @param {number} line
    * @param {string} encoding
-   * @param {Uint8Array} bytes of that line, or of its beginning
+   * @param {Uint8Array} bytes the bytes of that line, or of its beginning
    */
   constructor(line, encoding, bytes) {
     super('encoding', line, { encoding: encoding.toUpperCase() })

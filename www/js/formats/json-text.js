@@ -4,7 +4,7 @@
 
 /**
  * @param {string} text
- * @param {number} at of the opening quote
+ * @param {number} at the index of the opening quote
  * @returns {number} after the closing one
  */
 export function stringEnd(text, at) {

@@ -11,7 +11,7 @@ export function pack(text) {
 
 /**
  * @param {string} packed
- * @param {number} bytesMax of the text, so that a short link can't fill the memory
+ * @param {number} bytesMax the largest size of the text, so that a short link can't fill the memory
  * @returns {{ text: string, fault?: 'damaged' | 'large' }}
  */
 export function unpack(packed, bytesMax) {

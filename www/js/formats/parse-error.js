@@ -3,7 +3,7 @@ export class ParseError extends Error {
   /**
    * @param {string} code
    * @param {number} line from 1; 0 for the file as a whole
-   * @param {Record<string, string | number>} [params] of the sentence
+   * @param {Record<string, string | number>} [params] the parameters of the sentence
    */
   constructor(code, line, params = {}) {
     super(`line ${line}: ${code} ${Object.values(params).join(' ')}`.trim())

@@ -36,7 +36,7 @@ const HELD_BYTES = 96 << 20
  * @typedef {object} Options each one replaces what is detected
  * @property {string} [encoding]
  * @property {Format} [format]
- * @property {boolean} [hasHeader] of a table
+ * @property {boolean} [hasHeader] whether the first row is the header of a table
  * @property {string} [list] the path of the list whose entries are the records; '' for the whole JSON object
  * @property {AbortSignal} [signal]
  * @property {number} [sliceBytes]
@@ -282,7 +282,7 @@ export class RowReader {
 }
 
 /**
- * @param {string} extension of the file's name
+ * @param {string} extension the extension of the file's name
  * @param {string} sample
  * @param {boolean} isCut
  * @returns {Format}

@@ -27,7 +27,7 @@ import { ParseError } from './parse-error.js'
  * @property {number} timestamp
  * @property {number} line
  * @property {number} chars
- * @property {unknown} producerId of a transaction
+ * @property {unknown} producerId the producer id of a transaction
  * @property {unknown} marker
  * @property {boolean} isCut
  */
@@ -108,7 +108,7 @@ export function savedLayout(sample) {
 }
 
 /**
- * @param {import('./rows.js').Row} row of a table
+ * @param {import('./rows.js').Row} row a row of a table
  * @returns {Record<string, unknown>} as JSON Lines has it
  */
 function fieldsOfCells(row) {

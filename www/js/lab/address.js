@@ -79,7 +79,7 @@ export function sourceAddress(source, hash) {
  * Changes the address, but not the view.
  * @param {string} hash
  * @param {boolean} isJump true if Back is to undo it
- * @param {object | null} [state] of the entry
+ * @param {object | null} [state] the state of the entry
  */
 export function writeAddress(hash, isJump, state = null) {
   if (hash === location.hash && !state) return

@@ -3,7 +3,10 @@
 /** The newest version of scripts, which has services. */
 export const SCRIPT_VERSION = 5
 
-/** What the engine accepts. It is empty until `Engine.loadRules` fills it, when a run or a lesson is opened. */
+/**
+ * The rules for the input that the engine accepts. It is empty until `Engine.loadRules` fills it, when a run or a
+ * lesson is opened.
+ */
 export const RULES = /** @type {import('./types.js').Rules} */ ({ commands: {} })
 
 /**

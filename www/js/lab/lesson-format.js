@@ -68,7 +68,7 @@ export const questionOf = (lesson, run) =>
 
 /**
  * @param {Lesson} lesson
- * @param {import('./lesson-types.js').Outcome} outcome of that run
+ * @param {import('./lesson-types.js').Outcome} outcome the outcome of that run
  * @param {number} run
  */
 export const verdictOf = (lesson, outcome, run) => withFigures(lesson.runs[run].verdict, outcome)

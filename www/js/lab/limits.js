@@ -8,14 +8,14 @@ import { NEWEST_VERSION } from './lesson-format.js'
 /** The most bytes of a script or a lesson. */
 export const JSON_MAX = 4_000_000
 const DEPTH_MAX = 16
-/** Of a list or an object, unless `ENTRIES_MAX_OF` has its name. */
+/** The most entries of a list or an object, unless `ENTRIES_MAX_OF` has its name. */
 const ENTRIES_MAX = 100
-/** Of all lists of that name together. */
+/** The most entries of all lists of that name together. */
 const ENTRIES_MAX_OF = new Map([
   ['commands', 5000],
   ['keys', 100_000],
 ])
-/** Of each text but the `frame` of a request. */
+/** The most characters of each text but the `frame` of a request. */
 const CHARS_MAX = 20_000
 
 /**

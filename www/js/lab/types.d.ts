@@ -1,4 +1,4 @@
-// What the Lab's engine takes and answers (lab/src/calls.rs). Times are in ms since the start of the run.
+// The types of the Lab engine's requests and responses (lab/src/calls.rs). Times are in ms since the start of the run.
 
 /** docs/dev/lessons.md lists the commands. */
 export type Command = { do: string; at?: number; [field: string]: any }
@@ -72,11 +72,11 @@ export type { Layer } from './lesson-types.js'
 /** What a group did wrong with a record. */
 export type Mark = 'skipped' | 'twice'
 
-/** What the picture draws of a run at one time. */
+/** The state of a run at one time, as the picture draws it. */
 export interface Scene {
   /** A template that marks the scene as last known. */
   silence?: unknown
-  /** Of the live cluster, whose records have offsets but no numbers. */
+  /** True for the live cluster, whose records have offsets but no numbers. */
   isLive?: boolean
   brokers: Broker[]
   /** Only directions with a fault. */
@@ -143,7 +143,7 @@ export interface Client {
   /** Stands for the name in selections and flights, where names are not unique. */
   id?: string
   remark?: string
-  /** Only its name and group are known. */
+  /** True for a client of which only the name and group are known. */
   isForeign?: boolean
   name: string
   topic: string
@@ -179,7 +179,7 @@ export type Count = { value: number; offsets: string; numbers?: [number, number]
 export interface LedgerRow {
   name: string
   figures: [string, Count][]
-  /** Of a group: the last records that it has processed, in order. */
+  /** The last records that a group has processed, in order. */
   order?: { number: number; key: string | null; lane: number | null }[]
 }
 export type Ledger = Record<'producers' | 'topics' | 'groups', LedgerRow[]> &
@@ -220,7 +220,7 @@ export interface Trace {
   facts: Fact[]
 }
 
-/** What the reader has clicked. */
+/** The item that the reader has clicked. */
 export type Selection =
   | { kind: 'fact' | 'record' | 'broker'; id: number }
   | { kind: 'client'; name: string }

@@ -90,7 +90,7 @@ export class Clients extends Registry {
 
   /**
    * @param {string} vhost
-   * @param {string} name of an instance
+   * @param {string} name the name of an instance
    */
   find(vhost, name) {
     return this.system(vhost).instances.find((one) => one.name === name)

@@ -1,9 +1,9 @@
-// Reads arguments from the management API without rounding their 64-bit integers.
+// Reads the optional arguments of queues and bindings from the management API without rounding their 64-bit integers.
 import { mayRound, parseExact } from '../formats/exact-json.js'
 import { server } from './server.js'
 
 /**
- * As `server.api('GET', path)`.
+ * GETs a path like `server.api`, but keeps large integers exact.
  * @template [Body=unknown]
  * @param {string} path
  * @param {(json: string) => Body} parse
@@ -12,12 +12,12 @@ import { server } from './server.js'
 export async function getExact(path, parse = parseExact) {
   const queues = await server.open()
   const answer = server.isUp ? await queues.request({ method: 'GET', path: `/api/${path}` }) : null
-  // `api` puts a refusal into words.
+  // On failure, repeat the request with `server.api`, which throws a readable error.
   return answer?.status === 200 ? parse(answer.body) : server.api('GET', path)
 }
 
 /**
- * Only its bindings are exact, since the picture calculates with the other numbers.
+ * Fetches a scene. Only the bindings keep exact integers, because the queue diagram calculates with the other numbers.
  * @param {string} path
  * @returns {Promise<import('../views/picture/queues/types.js').Scene>}
  */

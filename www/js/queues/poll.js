@@ -18,7 +18,7 @@ export class Poll {
   #host
   #load
   #beforeResume
-  /** When the request under way began; 0 without one. */
+  /** The time at which the request under way began; 0 without one. */
   #requestStartedAt = 0
   #nextRequestAt = 0
   #timer = 0

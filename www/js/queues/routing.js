@@ -2,7 +2,7 @@
 
 /**
  * True if a binding's key takes a routing key. Headers are not looked at.
- * @param {string} type of the exchange
+ * @param {string} type the type of the exchange
  * @param {string} pattern
  * @param {string} key
  */

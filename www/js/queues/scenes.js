@@ -9,7 +9,7 @@ import { VHOST } from './jms/destination.js'
 const OF_JMS = /^(subscription:\/\/|temp-(queue|topic):\/\/|ActiveMQ\.|cafe\.orders$)/
 
 /**
- * @param {Scene} scene of a virtual host
+ * @param {Scene} scene the scene of a virtual host
  * @param {string} vhost
  * @returns {Scene}
  */

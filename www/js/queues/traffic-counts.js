@@ -44,7 +44,7 @@ class Counts extends Poller {
   /** @type {AllCounts | null} */
   value = null
   rates = new Rates({ startsAtZero: true })
-  /** When the value was loaded, on the page's clock. */
+  /** The time at which the value was loaded, on the page's clock. */
   #loadedAt = 0
 
   /**

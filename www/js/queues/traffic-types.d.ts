@@ -92,7 +92,7 @@ export interface Changes {
   /** The number of the oldest message that the server has, and how many it has. */
   first: number
   count: number
-  /** When the server has last left a message out because of the load. */
+  /** The time at which the server has last left a message out because of the load. */
   skipped_at: number | null
   /** The number of the newest message that has changed and is not in `messages`. */
   cut: number | null
@@ -122,7 +122,7 @@ export interface CountedQueue {
   vhost: string
   name: string
   type: string
-  /** Of a subscription of JMS: its topics, with commas between them. */
+  /** The topics of a JMS subscription, with commas between them. */
   topics: string | null
   ready: number
   unacked: number

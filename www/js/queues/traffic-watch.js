@@ -16,7 +16,7 @@ export class Poller extends Notifier {
   isLoaded = false
 
   /**
-   * Of the last request.
+   * The error of the last request.
    * @type {Error | null}
    */
   error = null

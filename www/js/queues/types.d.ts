@@ -68,7 +68,7 @@ export interface TemporaryBinding {
 export interface AmqpSubscription extends Pick<QueueOptions, 'prefetch' | 'ack'> {
   /** Null for a temporary queue: exclusive, and named by the server. */
   queue: string | null
-  /** Of its temporary queue. Default: none. */
+  /** The bindings of its temporary queue. Default: none. */
   bindings: TemporaryBinding[]
 }
 
@@ -139,7 +139,7 @@ export type Outcome = 'ack' | 'requeue' | 'reject'
 
 /** A message as a connection hands it to its client. */
 export interface Received {
-  /** As in the scene; -1 if the server has not named it. */
+  /** The id that the scene uses; -1 if the server has not named it. */
   id: number
   body: Uint8Array | null
   headers: Record<string, unknown>

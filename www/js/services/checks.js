@@ -10,10 +10,10 @@ import { t } from '../i18n/index.js'
  */
 
 export const LIMITS = {
-  /** Of names, keys and ids, as in AMQP. */
+  /** The most bytes of names, keys and ids, as in AMQP. */
   nameBytes: 255,
   clientNameBytes: 60,
-  /** Of a body, a reply and a selector. */
+  /** The most bytes of a body, a reply and a selector. */
   textBytes: 10_000,
   headers: 20,
   headerBytes: 150,
@@ -21,25 +21,25 @@ export const LIMITS = {
   /** Each of exchanges, queues, topics and policies. */
   declared: 2000,
   bindings: 5000,
-  /** Of a service's text and key. */
+  /** The most bytes of a service's text and key. */
   templateBytes: 30_000,
   handlerBytes: 10_000,
-  /** Of a message that a handler makes. Kafka takes little more by default. */
+  /** The most bytes of a message that a handler makes. Kafka takes little more by default. */
   bodyBytes: 1_000_000,
-  /** Of a handler's state. */
+  /** The most keys of a handler's state. */
   stateKeys: 1000,
   stateChars: 100_000,
   inputs: 100,
   outputs: 10,
   instances: 16,
-  /** Of all services of a system. */
+  /** The most instances of all services of a system. */
   allInstances: 400,
   samples: 6,
   prefetch: 1000,
   delayMs: 86_400_000,
   /** The different delays of a handler. Each needs a queue or a topic for each output. */
   delays: 10,
-  /** Of all headers that a handler gives one message. AMQP must fit them into a frame. */
+  /** The most bytes of all headers that a handler gives one message. AMQP must fit them into a frame. */
   sentHeadersBytes: 2000,
 }
 /** Headers that STOMP itself needs. */

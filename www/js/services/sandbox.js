@@ -46,7 +46,7 @@ const MAX = {
   body: LIMITS.bodyBytes,
   delay: LIMITS.delayMs,
   delays: LIMITS.delays,
-  /** Of an output's name, which becomes a part of its waiting place's. */
+  /** The length limit of an output's name, which becomes a part of its waiting place's. */
   delayed: 200,
   headers: LIMITS.headerBytes,
   headerCount: LIMITS.headers,

@@ -27,7 +27,7 @@ export class SourceNumbers {
 
   /**
    * @param {Instance} instance
-   * @param {number} number of a message that the broker has confirmed
+   * @param {number} number the number of a message that the broker has confirmed
    */
   advance(instance, number) {
     instance.lastNumber = Math.max(instance.lastNumber, number)

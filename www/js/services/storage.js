@@ -41,7 +41,7 @@ export class ServiceStorage {
   #snapshot
 
   /**
-   * What the database had when it was last read.
+   * The rows that the database had when it was last read.
    * @type {Row[]}
    */
   #rows = []
@@ -174,7 +174,7 @@ export class ServiceStorage {
 
   /**
    * @param {string} vhost
-   * @param {string} name of the service
+   * @param {string} name the name of the service
    * @returns {HandlerStore}
    */
   storeOf(vhost, name) {
@@ -250,7 +250,7 @@ const idOf = (vhost, name) => JSON.stringify([vhost, name])
 
 /**
  * @param {string} vhost
- * @param {string} name of the service
+ * @param {string} name the name of the service
  * @param {HandlerChange} change
  * @returns {Change}
  */

@@ -82,16 +82,16 @@ export interface Service<Options = KafkaOptions | QueueOptions> {
    * in turn, and `{body}` the input's body. Default: `message {n}` for a source, and otherwise `{body}`.
    */
   text: string
-  /** Of a source: messages per second, for each instance. It may be a fraction. Default: 1. */
+  /** A source's messages per second, for each instance. It may be a fraction. Default: 1. */
   rate: number
-  /** Of a source: each instance stops after so many messages, and then begins again at 1. Default: 0, for no end. */
+  /** Each instance of a source stops after so many messages, and then begins again at 1. Default: 0, for no end. */
   count: number
   /**
-   * Of a source, written like `text`: Kafka's key, ActiveMQ's JMSXGroupID, or the header `tabmq_key`. Default: '', for
-   * none.
+   * A source's key, written like `text`: Kafka's key, ActiveMQ's JMSXGroupID, or the header `tabmq_key`. Default: '',
+   * for none.
    */
   key: string
-  /** Of a source: `{n}` in the key starts again after this number. Default: 0, for never. */
+  /** In a source's key, `{n}` starts again after this number. Default: 0, for never. */
   keys: number
   /** What only its broker has. `{}` gives the defaults. */
   options: Options
@@ -115,7 +115,7 @@ export interface KafkaOptions {
   commitInterval: number
   /** Default: true. */
   fromBeginning: boolean
-  /** Of the inputs and outputs that `put` has to create. Default: 3. */
+  /** The partition count of the inputs and outputs that `put` has to create. Default: 3. */
   partitions: number
   /** Default: -1. */
   acks: -1 | 0 | 1
@@ -123,7 +123,7 @@ export interface KafkaOptions {
   linger: number
   /** In bytes. Default: 1 MiB. */
   batchSize: number
-  /** Of CompressionTypes. Default: 0. */
+  /** One of CompressionTypes. Default: 0. */
   compression: 0 | 1 | 2 | 3 | 4
   /** It counts only with acks=all. Default: true. */
   idempotent: boolean
@@ -141,7 +141,10 @@ export interface QueueOptions {
   ack: 'auto' | 'work' | 'manual'
   /** After its work, it sends this text to the message's `reply_to`, with `{body}` filled in. Default: null. */
   reply: string | null
-  /** Of what it sends: AMQP's headers, or JMS properties. The next four are as in `MessageBase` (queues/types.d.ts). */
+  /**
+   * The headers of what it sends: AMQP's headers, or JMS properties. The next four are as in `MessageBase`
+   * (queues/types.d.ts).
+   */
   headers: Headers
   persistent: boolean
   awaitsReply: boolean
@@ -353,7 +356,7 @@ export interface Experiment {
   /** Handlers' delays are divided by it. */
   pace?: number
   listen?(service: Service, report: Report): void
-  /** The service stands still before it acks the message with this number, or else a much later one. 0 for never. */
+  /** The service pauses before it acks the message with this number, or else a much later one. 0 for never. */
   killAt?(service: string): number
   /** It has come to that point, and stays there until it ends. */
   awaitsKill?(): void
@@ -373,7 +376,7 @@ export interface EditOptions {
    * name.
    */
   isNew?: boolean
-  /** What the title calls a new one. Default: a service. */
+  /** The word that the title uses for a new service. Default: a service. */
   role?: 'producer' | 'consumer'
   /**
    * Replaces `put`, so that the form needs no cluster. An error stays in the form, beside the field that its `field`
@@ -408,7 +411,7 @@ export interface Incoming extends Outgoing {
   input: number
   /** When it was sent, in ms since the epoch. */
   timestamp: number
-  /** As the client has them. */
+  /** The headers as the client has them. */
   allHeaders: object
   /** Identifies it among the broker's messages, and stays the same when it is redelivered. */
   origin: string
@@ -513,7 +516,7 @@ export interface AttemptRecord extends Pick<
   at: number
   sends: (Omit<Send, 'value'> & { text: string })[]
   sendCount: number
-  /** Of `state`, as JSON. Null stands for a missing key. */
+  /** The changes of `state`, as JSON. Null stands for a missing key. */
   changes: { key: string; before: string | null; after: string | null }[]
   changeCount: number
   /** Why the handler has failed; otherwise ''. */
@@ -589,7 +592,9 @@ export interface Instance {
   /** The user wants it to run. It may be waiting for its broker. */
   isWanted: boolean
   readonly isFinished: boolean
-  /** Of a source without a `count`: the `{n}` of its last confirmed message. Its next start goes on from there. */
+  /**
+   * For a source without a `count`, this is the `{n}` of its last confirmed message. Its next start goes on from there.
+   */
   lastNumber: number
   /** The subscription of each input. */
   readonly reads: string[]

@@ -117,7 +117,7 @@ export class LabCapacity {
   /**
    * Reserves room for all of the places. If one does not fit, it reserves none and returns false.
    * @param {Place[]} places
-   * @param {string} name of what needs them
+   * @param {string} name the name of what needs them
    */
   #reserve(places, name) {
     const reserved = new Map(this.#reserved)

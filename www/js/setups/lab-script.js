@@ -6,7 +6,9 @@ import { LabCapacity } from './lab-room.js'
 import { Writer, listed } from './lab-services.js'
 import { isForDelays } from './translate-flows.js'
 
-/** When the readers start, and when they have subscribed, so that sources and faults can start, in ms. */
+/**
+ * The times at which the readers start, and at which they have subscribed, so that sources and faults can start, in ms.
+ */
 const READERS_AT = 100
 export const SOURCES_AT = 1500
 

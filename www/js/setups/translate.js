@@ -96,7 +96,7 @@ export function translate(scenario, to) {
 
 /**
  * True if the system uses routing keys for more than naming a queue.
- * @param {Scenario} scenario of RabbitMQ
+ * @param {Scenario} scenario a scenario for RabbitMQ
  */
 function routesByKey(scenario) {
   const places = systemOf(scenario).flatMap(({ inputs, outputs }) => [...inputs, ...outputs])

@@ -15,7 +15,7 @@ class FullStorage extends View {
   static everyMs = 1000
 
   /**
-   * When the notice appeared, in ms; null while it is not shown.
+   * The time at which the notice appeared, in ms; null while it is not shown.
    * @type {number | null}
    */
   #since = null

@@ -16,7 +16,7 @@ const ANSWER_MS = 5000
 const CONFIGS_EVERY = 10
 
 /**
- * @param {string} token of the command that serves this page
+ * @param {string} token the token of the command that serves this page
  * @returns {Promise<ClusterSource>}
  */
 export async function openKafka(token) {

@@ -36,7 +36,7 @@ export function delayInWords(delay) {
 }
 
 /**
- * As `delayInWords`, after the partition's name and Kafka's error.
+ * Like `delayInWords`, after the partition's name and Kafka's error.
  * @param {Delay | null} delay
  */
 export function produceDelayReason(delay) {

@@ -23,7 +23,7 @@ export function openIn(topic, partition) {
 
 /**
  * The offsets that `read_committed` consumers can't see yet: from the last stable offset to the high watermark.
- * @param {import('../../sdk/model.js').Replica} replica of the leader
+ * @param {import('../../sdk/model.js').Replica} replica the leader's replica
  * @returns {{ from: number, to: number } | null} `to` is inclusive
  */
 export const hiddenIn = ({ lastStable, highWatermark }) =>

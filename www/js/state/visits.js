@@ -4,7 +4,7 @@ import { warnOfDamage } from './warnings.js'
 
 /**
  * @typedef {object} Visit
- * @property {string} name of the cluster
+ * @property {string} name the name of the cluster
  * @property {string} from the cluster that the visitor came from
  * @property {boolean} isBuilt false until the link's setup has been applied
  */
@@ -43,7 +43,7 @@ export function visits() {
   return intact
 }
 
-/** @param {string} name of a cluster */
+/** @param {string} name the name of a cluster */
 export const visitOf = (name) => visits().find((one) => one.name === name)
 
 /**

@@ -3,7 +3,7 @@
 
 /**
  * @typedef {Object} Retry
- * @property {string} offset of the record that has failed
+ * @property {string} offset the offset of the record that has failed
  * @property {number} attempt the number of its next attempt
  * @property {number} since when it failed, by `performance.now()`
  * @property {() => void} resume ends the partition's pause

@@ -15,7 +15,7 @@ import { REFUSALS } from '../services/messages.js'
  */
 
 const RETRY_MS = 1000
-/** Timers stand still while a computer sleeps, so a long pause ends sooner, to look at the clock. */
+/** Timers are suspended while a computer sleeps, so a long pause ends sooner, to look at the clock. */
 const PAUSE_MAX_MS = 30_000
 /** The shortest session that Kafka allows by default, so that another instance soon takes over after a crash. */
 const SESSION = { sessionTimeout: 6000, heartbeatInterval: 1000 }

@@ -40,7 +40,7 @@ function hasDropped(topic, group) {
 
 /**
  * @param {Service[]} services
- * @param {string[]} clientIds of their instances
+ * @param {string[]} clientIds the client ids of their instances
  * @returns {import('../services/types.js').Topology}
  */
 export const topologyOf = (services, clientIds) => ({

@@ -129,7 +129,7 @@ export interface Link {
   /** Grows when a reset or restore deletes the journal. */
   resets?(): number
   onReset?(listener: () => void): () => void
-  /** As in `JobsLink`. */
+  /** The same as in `JobsLink`. */
   storedAs?: string
   isDeleted?(): boolean
   journal(): Journal

@@ -304,7 +304,7 @@ export class ServerWorker {
 }
 
 /**
- * Closes a client's connection that no server has taken.
+ * Closes a client's connection that no server has accepted.
  * @param {MessagePort} port
  */
 export function refuse(port) {

@@ -1,4 +1,4 @@
-/** The longest work without a break, in ms. */
+/** The longest time that work runs without yielding to the event loop, in ms. */
 const WORK_MS = 12
 
 /**

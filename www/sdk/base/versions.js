@@ -25,7 +25,7 @@ export const TAB_VERSION = `${MESSAGES_VERSION}.${DATABASE_VERSION}`
 
 /** Why this tab can't join an owner of another version. */
 export const RELOAD_OTHER = 'that tab has another version of tabmq: reload the other tab'
-/** What the owner tells a tab of another version, which shows it as it is. */
+/** The message that the owner sends to a tab of another version, which shows it as it is. */
 export const RELOAD_BOTH = 'that tab has another version of tabmq: reload this tab, or else reload the other tab'
 
 /**

@@ -54,7 +54,7 @@ export class FaultSlots {
   #numbers
   #texts
 
-  /** @param {ArrayBufferLike} buffer of `FAULTS_BYTES` */
+  /** @param {ArrayBufferLike} buffer a buffer of `FAULTS_BYTES` */
   constructor(buffer) {
     this.#numbers = new Int32Array(buffer, 0, USED + 1)
     this.#texts = new Uint8Array(buffer, 4 * (USED + 1))

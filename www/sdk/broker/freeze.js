@@ -1,4 +1,5 @@
-// Freezes a broker's thread, as a long garbage collection or SIGSTOP would. The thread and its owner share one number.
+// Freezes a broker's thread, as a long garbage collection or SIGSTOP would. The thread and its owner share one Int32,
+// which is REQUESTED, FROZEN or THAWED.
 import { KafkaJSNonRetriableError } from '../base/index.js'
 
 const REQUESTED = 0
@@ -10,7 +11,7 @@ const THAWED = 2
 const states = new WeakMap()
 
 /**
- * Resolves when the thread stands still, or has ended.
+ * Resolves when the thread is blocked, or has ended.
  * @param {BrokerWorker} worker
  * @param {() => boolean} isRunning
  */

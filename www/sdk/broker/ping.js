@@ -1,7 +1,7 @@
 // A broker answers the pings of joined tabs. This lets them tell a busy owner from a frozen one
 // (tabs/owner-liveness.js).
 
-/** @param {string} name of the BroadcastChannel */
+/** @param {string} name the name of the BroadcastChannel */
 export function answerPulse(name) {
   const channel = new BroadcastChannel(name)
   channel.onmessage = ({ data }) => data === 'ping' && channel.postMessage('pong')

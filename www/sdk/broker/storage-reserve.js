@@ -132,7 +132,7 @@ export class Reserve {
 
   /**
    * Probes for free space, and sets how much may be written until the next probe. Resolves with false if there is none.
-   * @param {number} bytes of the next write
+   * @param {number} bytes the size of the next write
    */
   async #renewCredit(bytes) {
     const folder = await usableFolder()

@@ -64,7 +64,7 @@ export class Catalog {
    * Reads the catalog. A new cluster gets the requested number of brokers.
    * @param {number | undefined} requested
    * @param {(brokers: number) => void} check may throw before anything is stored
-   * @param {string} [clusterId] of a new cluster
+   * @param {string} [clusterId] the cluster id of a new cluster
    */
   async open(requested, check, clusterId) {
     const catalog =
@@ -252,7 +252,7 @@ async function loadCatalog(name) {
 
 /**
  * @param {string} name
- * @param {string | null | undefined} text as stored
+ * @param {string | null | undefined} text the catalog, as stored
  * @returns {StoredCatalog | null}
  */
 function parseCatalog(name, text) {
@@ -282,7 +282,7 @@ function checksumOf(catalog) {
 
 /**
  * Checks a catalog's structure, because the catalogs of earlier releases have no checksum.
- * @param {StoredCatalog} catalog as parsed
+ * @param {StoredCatalog} catalog the catalog, as parsed
  */
 function isPlausible({ version, clusterId, brokers, voters, gone = [], next = Infinity, settings }) {
   const areIds = (/** @type {number[]} */ ids) =>

@@ -39,7 +39,7 @@ export class DataReset {
   #queues
   /** Aborted when the time is over, or the cluster is closed. */
   #ended = new AbortController()
-  /** What the current step waits for, for the error of a timeout. */
+  /** The reason why the current step waits, for the error of a timeout. */
   #pendingReason = ''
 
   /**

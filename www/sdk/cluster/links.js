@@ -34,7 +34,7 @@ export class Links {
     if (faults) this.#post(from, { type: 'setLink', broker: to, ...faults })
   }
 
-  /** @param {number} id of a broker that was removed */
+  /** @param {number} id the id of a broker that was removed */
   forget(id) {
     for (const link of [...this.#faults.keys()]) if (link.split('>').includes(String(id))) this.#faults.delete(link)
   }

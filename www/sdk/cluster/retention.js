@@ -1,6 +1,6 @@
-// Decides which records `advanceTime` has made too old for their retention. The brokers' clock must stay in step with
-// that of their clients, which give records their timestamps. So this file remembers which records existed at each
-// call, because only those have aged by that call's step.
+// Decides which records `advanceTime` has made too old for their retention. `advanceTime` does not move the brokers'
+// clock, because it must stay in sync with that of their clients, which give records their timestamps. So this file
+// remembers which records existed at each call, because only those have aged by the time that the call skipped.
 import { isDateOff } from '../clocks/index.js'
 import { keyOf } from './logs.js'
 
@@ -11,11 +11,11 @@ import { keyOf } from './logs.js'
  */
 
 /**
- * The records of a partition that one call of `advanceTime` was the first to see.
+ * The records of a partition that were appended between one call of `advanceTime` and the call before it.
  * @typedef {Object} AgeMark
  * @property {number} end the offset after them
- * @property {number} date of the call, by the brokers' clock
- * @property {number} aheadMs the sum of the steps before the call
+ * @property {number} date the time of the call, by the brokers' clock
+ * @property {number} aheadMs the total time skipped before the call
  * @property {boolean} hasRealTimestamps false if the test had moved its `Date`, with which kafkajs stamps records
  */
 
@@ -36,9 +36,9 @@ export class Retention {
   #warned = new Set()
 
   /**
-   * Notes the records that are new since the last step, and forgets those that are gone.
+   * Notes the records that are new since the last call of `advanceTime`, and forgets those that are gone.
    * @param {LedList} list
-   * @param {number} aheadMs the sum of the steps so far
+   * @param {number} aheadMs the total time skipped so far
    */
   mark({ partitions, date }, aheadMs) {
     const hasRealTimestamps = !isDateOff(date)

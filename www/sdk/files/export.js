@@ -68,7 +68,7 @@ export async function exportTopic(cluster, topic, given) {
 
 /**
  * Adds the cause to an error of ListOffsets.
- * @param {string} name of a topic or partition
+ * @param {string} name the name of a topic or partition
  */
 export const endUnknown = (name) => (/** @type {Error & { type?: string }} */ error) => {
   if (error?.type !== 'OFFSET_NOT_AVAILABLE') throw error

@@ -17,7 +17,7 @@ export class Positions {
   /** @type {Map<string, Position>} */
   #latest = new Map()
 
-  /** @param {Map<string, string>} ids of the topics, by name */
+  /** @param {Map<string, string>} ids the ids of the topics, by name */
   constructor(ids) {
     this.#topics = new Map([...ids].map(([topic, id]) => [id, topic]))
   }

@@ -399,7 +399,7 @@ class RestoreWriter {
   /**
    * Writes the queues' positions to the journal. No undo is recorded, because deleting the journal undoes them.
    * @param {import('./positions.js').Position[]} positions
-   * @param {number} time of their records
+   * @param {number} time the timestamp of their records
    */
   async positions(positions, time) {
     if (positions.length === 0) return

@@ -31,7 +31,7 @@ const CHUNK_BYTES = 104
  * with the brokers for each partition, and otherwise with an empty list.
  * @param {ClusterTab} cluster
  * @param {{ topics: Topic[], groups: GroupEntry[], jobFiles: { bytes: number }[], signal?: AbortSignal }} snapshot
- * @param {number | undefined} memoryBytes of each broker, if the cluster is in memory
+ * @param {number | undefined} memoryBytes the memory size of each broker, if the cluster is in memory
  * @returns {Promise<PlacedLog[]>}
  */
 export async function checkRoom(cluster, { topics, groups, jobFiles, signal }, memoryBytes) {

@@ -10,7 +10,7 @@ import { joined } from './topic-files.js'
  * @typedef {Object} Output
  * @property {(path: string, bytes: Uint8Array<ArrayBuffer>) => Promise<void>} add writes a file of the .zip
  * @property {(bytes: number) => unknown} grow is awaited after each read
- * @property {{ read(batches: Uint8Array): void, clear(): void }[]} readers of the journal
+ * @property {{ read(batches: Uint8Array): void, clear(): void }[]} readers the readers of the journal
  * @property {AbortSignal} [signal]
  */
 

@@ -251,7 +251,7 @@ function unreadable(what, error) {
 
 /**
  * Throws while a restore is unfinished, because a snapshot would save its partial data as if it were complete.
- * @param {string[]} names of the topics
+ * @param {string[]} names the names of the topics
  */
 function checkNoRestore(names) {
   if (names.includes(RESTORE_TOPIC))

@@ -11,12 +11,12 @@ export class FailureLog {
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer
 
-  /** @param {string} name of the jobs */
+  /** @param {string} name the name of the jobs */
   constructor(name) {
     this.#name = name
   }
 
-  /** @param {string} message of the job's error */
+  /** @param {string} message the message of the job's error */
   add(message) {
     this.#count++
     this.#lastMessage = message

@@ -30,7 +30,7 @@ export class Files {
 
   /**
    * @param {import('../messages.js').JobsLink} link on IndexedDB
-   * @param {string} name of the jobs
+   * @param {string} name the name of the jobs
    * @param {Connection} connection
    */
   constructor(link, name, connection) {

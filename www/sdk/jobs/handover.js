@@ -11,7 +11,7 @@ export class Handover {
 
   /**
    * @param {string} cluster
-   * @param {string} name of the jobs
+   * @param {string} name the name of the jobs
    */
   constructor(cluster, name) {
     this.#lock = `tabmq/${cluster}/job-handover/${name}`

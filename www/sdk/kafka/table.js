@@ -73,7 +73,7 @@ export class Table {
   #error = null
   #isReady = false
   #isNotificationDue = false
-  /** When the listeners may be called again, by `performance.now()`. */
+  /** The time at which the listeners may be called again, by `performance.now()`. */
   #notifyAt = 0
   #checksLeft = 0
 

@@ -29,8 +29,9 @@
  * The cluster that a migration reads: a running one, or a temporary one that serves a data folder or a snapshot.
  * @typedef {Object} Source
  * @property {Kafka} kafka
- * @property {string} id the same in each run on the same data
- * @property {(topic: string) => string | Promise<string>} topicId the same in each run on the same data
+ * @property {string} id an id that is the same in each run on the same data
+ * @property {(topic: string) => string | Promise<string>} topicId returns an id that is the same in each run on the
+ *   same data
  * @property {boolean} isLive
  * @property {import('../index.js').Cluster} [cluster] only if it is private and temporary, and may be written to
  * @property {string} description

@@ -15,7 +15,8 @@ const PORT_WAIT_MS = 2000
  * @property {() => import('../events/model.js').Broker[]} brokers
  * @property {(id: number) => boolean} isSilent true for a broker that was killed silently
  * @property {(listener: (event: any) => void) => () => void} watch
- * @property {(id: number, client: string, reached: string) => MessagePort} accept as `connect` of BrokerPort
+ * @property {(id: number, client: string, reached: string) => MessagePort} accept accepts a connection, like `connect`
+ *   of BrokerPort
  * @property {(id: number, port: MessagePort) => void} addAcceptor gives a broker its end of an acceptor
  *   (node/ports/acceptors.js), now or when it starts
  * @property {(ports: [number, number][], hosts: [number, string][], listener?: number) => void} advertise tells the

@@ -70,7 +70,7 @@ export const closingGaps = (gaps, { isSecured, isExposed }) => (isSecured || isE
 /**
  * True if guest must come through loopback. With these definitions RabbitMQ would have no guest, but programs written
  * for earlier releases of tabmq rely on it.
- * @param {{ text: string }[]} definitions of the flag or the option
+ * @param {{ text: string }[]} definitions the definitions of the flag or the option
  * @param {Flags} flags
  */
 export const keepsGuestLocal = (definitions, { host, users }) =>
@@ -84,7 +84,8 @@ export const keepsGuestLocal = (definitions, { host, users }) =>
  * The users who may reach one service's data.
  * @typedef {Object} Realm
  * @property {string} name
- * @property {Record<string, string>} [users] as at the start. If they are absent, RabbitMQ's administrators are meant
+ * @property {Record<string, string>} [users] the users, as at the start. If they are absent, RabbitMQ's administrators
+ *   are meant
  * @property {import('./cli/control/logins.js').Check} [check] takes the place of `users`, if they can change
  */
 
@@ -93,7 +94,7 @@ export const keepsGuestLocal = (definitions, { host, users }) =>
  * login, unless `--user` takes its place on both sides.
  * @param {Plan | undefined} plan
  * @param {Flags} flags
- * @param {boolean} hasListeners of `--listener`
+ * @param {boolean} hasListeners whether `--listener` is given
  */
 export function separatesKafka(plan, { users }, hasListeners) {
   if (plan?.kafkaHasLogin) return !users || plan.queueServices.length > 0

@@ -23,7 +23,7 @@ const SHORT_BYTES = 32
  * @typedef {Object} Failure
  * @property {Error} error a RejectError if they never will be
  * @property {boolean} [isAnswer] true if a server has answered
- * @property {number} [status] of that answer
+ * @property {number} [status] the status of that answer
  * @property {number} [waitMs] what the server has asked for
  */
 
@@ -31,7 +31,7 @@ const SHORT_BYTES = 32
  * Resolves with null if the server has accepted the records.
  * @param {() => unknown} send
  * @param {AbortSignal} signal
- * @param {string} [name] of `send`, for errors
+ * @param {string} [name] the name of `send`, for errors
  * @returns {Promise<Failure | null>}
  */
 export async function failureOf(send, signal, name = 'send') {

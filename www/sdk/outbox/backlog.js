@@ -37,7 +37,7 @@ export class Backlog {
   /** The offset of the next batch to add. */
   end = 0
 
-  /** @param {Batch} batch the one at `end`, which may begin below it */
+  /** @param {Batch} batch the batch at `end`, which may begin below it */
   add({ lastOffset, control, transactional, producerId, messages }) {
     if (lastOffset < this.end) return
     if (control) {

@@ -18,7 +18,7 @@ export class Hold {
   #deadline = -Infinity
   /** The `until` that `restore` has met last. */
   #lastRestoredUntil = 0
-  /** When the program last asked to try now, in ms since the Unix epoch. */
+  /** The time at which the program last asked to try now, in ms since the Unix epoch. */
   #liftedAt = 0
   /** @type {StoredHold | null} */
   current = null
@@ -39,7 +39,7 @@ export class Hold {
    */
   extend(ms, held = { until: Date.now() + ms, ms }) {
     const deadline = performance.now() + ms
-    // The dates are compared too, because `performance.now()` may stand still while the computer sleeps.
+    // The dates are compared too, because `performance.now()` may stop while the computer sleeps.
     const isCovered = deadline <= this.#deadline && held.until <= (this.current?.until ?? 0)
     if (ms <= 0 || isCovered) return
     this.#cancel()

@@ -34,7 +34,7 @@ export class MemoryBudget {
     return bytes < this.#reservedForEach && this.#used < SHARED_BYTES + RESERVED_BYTES
   }
 
-  /** @param {number} size of a record that a partition has taken */
+  /** @param {number} size the size of a record that a partition has taken */
   add(size) {
     this.#used += size
   }

@@ -1,6 +1,6 @@
 /** `setTimeout` fires at once for more than this, in ms. */
 const STEP_MS = 2 ** 31 - 1
-/** Timers stand still while the computer sleeps, so the date is read this often. */
+/** Timers are suspended while the computer sleeps, so the date is read this often. */
 const DATE_CHECK_MS = 5000
 
 /**

@@ -25,7 +25,7 @@ export function onWake(wake) {
 
 /**
  * Connects the outboxes of one topic in all tabs. The version of what they say is in the channel's name.
- * @param {string} name of the cluster and the topic
+ * @param {string} name the name of the cluster and the topic
  * @param {() => void} tryNow is called when another one asks for it
  * @param {AbortSignal} ended
  * @returns {() => void} asks the others

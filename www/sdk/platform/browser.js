@@ -7,7 +7,7 @@ export { startWorker } from './workers.js'
 
 /**
  * The error of all calls after `close`.
- * @param {string} name of the cluster
+ * @param {string} name the name of the cluster
  */
 export const closedHere = (name) => coded('closedHere', "The cluster '{name}' is closed in this tab", { name })
 

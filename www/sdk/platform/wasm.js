@@ -68,7 +68,7 @@ function realDate() {
 
 /**
  * Throws if the wasm module is not loaded yet. For functions that need it, but no cluster.
- * @param {string} name of the function
+ * @param {string} name the name of the function
  */
 export function needsModule(name) {
   if (isLoaded) return

@@ -221,7 +221,7 @@ function pathOf(ref) {
 }
 
 /**
- * @param {string} name of a file
+ * @param {string} name the name of a file
  * @returns {import('./types.js').SchemaType}
  */
 const typeOf = (name) => (/\.proto$/i.test(name) ? 'PROTOBUF' : /\.avsc$/i.test(name) ? 'AVRO' : 'JSON')

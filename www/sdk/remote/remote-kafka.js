@@ -204,7 +204,7 @@ async function reachCluster(route, servers, closed, options, { mustAnswer, usesT
  * The calls of a cluster that need only Kafka's protocol.
  * @param {ClusterEnd} end
  * @param {WebAssembly.Module} module
- * @param {object} options of the clients
+ * @param {object} options the options of the clients
  */
 function clusterCalls(end, module, options) {
   const kafka = (others = {}) => new Kafka(end, { ...options, ...others })

@@ -23,7 +23,7 @@ import { readDatabases } from './databases.js'
  * @property {(blob: number, from: number, to: number) => Uint8Array | Promise<Uint8Array>} read the result lasts until
  *   the next call
  * @property {Map<string, unknown>} failures the errors of what could not be read, by its name
- * @property {string} [catalog] as JSON, which may be damaged
+ * @property {string} [catalog] the catalog as JSON, which may be damaged
  */
 /** @typedef {import('../index.js').SalvageOptions} Options */
 /**

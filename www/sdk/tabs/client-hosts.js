@@ -11,7 +11,7 @@ export const hostOf = (tab) => PREFIX + tab
 
 /**
  * @param {string} host a tab's
- * @param {number} number of the worker
+ * @param {number} number the number of the worker
  */
 export const workerOn = (host, number) => `${host}/worker-${number}`
 

@@ -34,7 +34,7 @@ export class Deletion {
   hasBegun = false
 
   /**
-   * @param {string} name of the cluster
+   * @param {string} name the name of the cluster
    * @param {import('./presence.js').Presence} presence
    * @param {import('./owner-lock.js').OwnerLock} lock
    * @param {Tab} tab

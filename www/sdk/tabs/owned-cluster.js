@@ -49,7 +49,7 @@ export class OwnedCluster {
 
   /**
    * Creates the cluster without opening it.
-   * @param {string[]} hosts of workers that have ended
+   * @param {string[]} hosts the hosts of workers that have ended
    * @param {Pick<Parts, 'module' | 'pool' | 'epoch' | 'fenced' | 'dataDeleted'>} parts
    */
   create(hosts, parts) {

@@ -36,7 +36,7 @@ export class OwnerLock {
   stopAsking = () => {}
 
   /**
-   * @param {string} name of the cluster
+   * @param {string} name the name of the cluster
    * @param {import('./presence.js').Presence} presence
    */
   constructor(name, presence) {

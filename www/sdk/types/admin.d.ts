@@ -95,7 +95,7 @@ export interface ProducerState {
   lastSequence: number
   /** Ms since the Unix epoch. */
   lastTimestamp: number
-  /** Of the coordinator that ended its last transaction in the partition; null if none has. */
+  /** The epoch of the coordinator that ended its last transaction in the partition; null if none has. */
   coordinatorEpoch: number | null
   /** The first offset of its open transaction; null if none is open. */
   currentTransactionStartOffset: string | null
@@ -120,7 +120,7 @@ export interface ConfigEntry {
   configSource: number
   /** 1 boolean, 2 string, 3 int, 4 short, 5 long, 6 double, 7 list. */
   configType: number
-  /** What the config does, in one English sentence. */
+  /** The description of the config, in one English sentence. */
   configDocumentation: string | null
   configSynonyms: { configName: string; configValue: string | null; configSource: number }[]
 }

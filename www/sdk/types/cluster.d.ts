@@ -164,7 +164,7 @@ export interface MetricsReport {
    */
   meters: Record<string, { count: number; rate: number }>
   /**
-   * Of each broker: PartitionCount, LeaderCount, UnderReplicatedPartitions, UnderMinIsrPartitionCount,
+   * The gauges of each broker: PartitionCount, LeaderCount, UnderReplicatedPartitions, UnderMinIsrPartitionCount,
    * ReassigningPartitions. Of the active controller (0 on other brokers): ActiveControllerCount,
    * OfflinePartitionsCount, PreferredReplicaImbalanceCount, GlobalPartitionCount, ActiveBrokerCount, FencedBrokerCount.
    */

@@ -202,8 +202,8 @@ export interface EachBatchPayload<T = Value> {
    */
   resolveOffset(offset: string | number): void
   /**
-   * Gives the page a break if one is due. Rejects with REBALANCE_IN_PROGRESS if the partition was revoked. The records
-   * that are not resolved are then delivered again.
+   * Yields to the event loop if that is due. Rejects with REBALANCE_IN_PROGRESS if the partition was revoked. The
+   * records that are not resolved are then delivered again.
    */
   heartbeat(): Promise<void>
   pause(): () => void

@@ -97,7 +97,7 @@ export interface SalvageOptions {
   /** `bytes`: the size of the .zip so far. */
   onProgress?: (progress: { topic: string; bytes: number }) => void
   signal?: AbortSignal
-  /** As for `createCluster`. */
+  /** The same as for `createCluster`. */
   wasmUrl?: string | URL
 }
 

@@ -18,7 +18,7 @@ export interface ListenerOptions {
    * ports.
    */
   port?: number | number[]
-  /** As in `ListenOptions`. Default: the address that the client has used. */
+  /** The same as in `ListenOptions`. Default: the address that the client has used. */
   advertise?: string | string[]
 }
 

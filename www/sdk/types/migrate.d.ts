@@ -17,7 +17,10 @@ export interface MigrateOptions {
   groups?: string[]
   /** Whether the queues move. Default true, unless `topics` names some topics and there is no RabbitMQ target. */
   queues?: boolean
-  /** Of new topics. Default: 3, or the number of the target's brokers if that is less, or what its policy demands. */
+  /**
+   * The replication factor of new topics. Default: 3, or the number of the target's brokers if that is less, or what
+   * its policy demands.
+   */
   replicationFactor?: number
   /** Only makes the plan, and writes nothing. Conflicts and missing permissions are then reported, not thrown. */
   dryRun?: boolean
@@ -67,7 +70,7 @@ export interface MigrationConflict {
 /** On Kafka, the ACL to add. On RabbitMQ, the operation is `configure`, `write` or `read`. */
 export interface MissingPermission {
   on: 'source' | 'kafka' | 'rabbitmq'
-  /** As `kafka-acls.sh` spells it, such as `Write` or `DescribeConfigs`. */
+  /** The operation as `kafka-acls.sh` spells it, such as `Write` or `DescribeConfigs`. */
   operation: string
   /** On Kafka: `Topic`, `Group`, `TransactionalId` or `Cluster`. */
   resourceType: string

@@ -22,14 +22,14 @@ export interface ConnectOptions extends KafkaOptions {
   url?: string | URL
   /** Ends the wait for the cluster. */
   signal?: AbortSignal
-  /** As in `ClusterOptions`. */
+  /** The same as in `ClusterOptions`. */
   wasmUrl?: string | URL
 }
 export interface RemoteKafka
   extends Kafka, Pick<Cluster, 'fetchBatches' | 'exportTopic' | 'importTopic'>, AsyncDisposable {
   /** Clients of the same cluster with other options, such as another `clientId`. */
   withOptions(options?: KafkaOptions): Kafka
-  /** As `cluster.lend`. After `end`, the worker's consumers stay in their groups until their sessions time out. */
+  /** Like `cluster.lend`. After `end`, the worker's consumers stay in their groups until their sessions time out. */
   lend(): { port: Port; end(): void }
   /** Closes all connections. Pending and later calls of the clients reject with KafkaJSNonRetriableError. */
   close(): Promise<void>
@@ -47,7 +47,7 @@ export function connectKafka(options: ConnectOptions): Promise<RemoteKafka>
 export interface MirrorOptions {
   /** A cluster of tabmq, or what `connectKafka` returns. */
   from: Cluster | Kafka
-  /** As `from`. A real Kafka must have version 3.0 or newer. */
+  /** The same as `from`. A real Kafka must have version 3.0 or newer. */
   to: Cluster | Kafka
   topics: string[]
   /** True: goes on with new records until the signal is aborted. Default false: copies what the topics have now. */

@@ -19,7 +19,7 @@ export interface ShareConsumerOptions<T = Value> {
   decode?: Decode<T>
   /** Has no effect, and gives a warning: the group's `share.delivery.count.limit` limits the deliveries. */
   retry?: RetryOptions
-  /** As in `ConsumerOptions`. */
+  /** The same as in `ConsumerOptions`. */
   signal?: AbortSignal
 }
 export interface ShareRecord<T = Value> {

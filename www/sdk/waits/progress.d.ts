@@ -93,7 +93,7 @@ export interface Reader {
   readCommitted: boolean
   /** The offset of its last fetch. */
   offset: number
-  /** When the connection first fetched any partition. */
+  /** The time at which the connection first fetched any partition. */
   beganAt: number
   firstFetchedAt: number
   fetchedAt: number
@@ -145,7 +145,7 @@ export interface GroupClient {
   clientId: string
   /** False for a consumer that assigns itself partitions, and for an admin client. */
   hasJoined: boolean
-  /** When the client asked to leave the group. Null for a member that was removed, or has crashed. */
+  /** The time at which the client asked to leave the group. Null for a member that was removed, or has crashed. */
   leftAt: number | null
   isConnected: boolean
   usedAt: number

@@ -47,7 +47,7 @@ export function pack(files, name = 'the export') {
 export const unpack = (name, bytes) => Object.fromEntries(filesOf(name, bytes))
 
 /**
- * As `unpack`, with breaks between the files.
+ * Like `unpack`, but yields to the event loop between the files.
  * @param {string} name
  * @param {Uint8Array} bytes
  * @param {AbortSignal} [signal]

@@ -311,8 +311,8 @@ export function checkMethod(entry) {
 
 /**
  * @param {Entry} entry
- * @param {number | undefined} size of its contents
- * @param {number} crc of them
+ * @param {number | undefined} size the size of its contents
+ * @param {number} crc the CRC of its contents
  */
 export function checkContents(entry, size, crc) {
   if (size !== entry.size)

@@ -17,7 +17,8 @@ const QUIET_MS: u32 = 2000;
 /// `www/sdk/node/folder/stalls.js`.
 const STALL_SECONDS: u32 = 5;
 
-/// What the storage's operations have shown. A full storage does not count as failing.
+/// The health of the storage, judged by the results of its operations. A full storage does not
+/// count as failing.
 #[derive(Clone, Copy, Default)]
 pub struct StorageHealth {
     is_failing: bool,

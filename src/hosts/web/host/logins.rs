@@ -25,7 +25,7 @@ pub(super) fn nonce() -> Nonce {
     nonce
 }
 
-/// As `acceptClient`, for a client that may log in but doesn't have to.
+/// Like `acceptClient`, for a client that may log in but doesn't have to.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = acceptWithOptionalLogin, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = acceptWithOptionalLogin))]
 pub fn accept_with_optional_login(

@@ -227,7 +227,7 @@ impl BrokerHost {
         self.accept_client(port, host, reached, 0, false);
     }
 
-    /// As `connectClient`, for a client that came through the listener with this number.
+    /// Like `connectClient`, for a client that came through the listener with this number.
     #[wasm_bindgen(js_name = acceptClient)]
     pub fn accept_client(
         &self,
@@ -273,7 +273,7 @@ impl BrokerHost {
         conn
     }
 
-    /// As `advertise` and `advertiseHosts`, which stand for listener 0.
+    /// Like `advertise` and `advertiseHosts`, which stand for listener 0.
     #[wasm_bindgen(js_name = advertiseListener)]
     pub fn advertise_listener(
         &self,

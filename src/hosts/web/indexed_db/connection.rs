@@ -277,7 +277,7 @@ fn begin(db: &IdbDatabase, stores: &[&'static str], mode: Mode) -> Result<IdbTra
         .transaction(names, name(mode), options)
 }
 
-/// As `object_store`, for the requests of each write.
+/// Like `object_store`, for the requests of each write.
 pub fn store_in(
     transaction: &IdbTransaction,
     store: &'static str,
@@ -374,7 +374,7 @@ pub(super) async fn open_without_logs(name: &str) -> Result<Rexie, IoError> {
         .map_err(|error| not_opened(name, error))
 }
 
-/// As `open_without_logs`, but with idb, on which rexie is built. rexie doesn't say why a
+/// Like `open_without_logs`, but with idb, on which rexie is built. rexie doesn't say why a
 /// transaction was aborted, and hides its connection.
 pub(super) async fn open_for_writes(name: &str) -> Result<Database, IoError> {
     let stores = STORES.into_iter().map(ObjectStore::builder);

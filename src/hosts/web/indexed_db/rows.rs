@@ -1,4 +1,5 @@
-//! Splits chunks into the rows of a database, and defines the keys of rows.
+//! Splits chunks (runs of a log's record batches) into the rows of a database, and defines the keys
+//! of rows.
 //!
 //! ```text
 //! [log, base]                  a whole chunk (or a segment's row, in its own store)
@@ -27,7 +28,7 @@ use super::connection::io_error;
 use super::garbage;
 use super::migrations::{CHUNKS, JOURNAL};
 
-/// No piece of a chunk up to this size needs a file.
+/// Chunks up to this size are split so that each piece stays below the 64 KiB limit.
 pub const FILELESS_BYTES_MAX: usize = (192 << 10) - 1;
 /// The sizes of chunks that are split into pieces.
 const SPLITS: [Split; 2] = [
@@ -55,12 +56,12 @@ struct Split {
 }
 
 thread_local! {
-    /// A buffer for each size of pieces. A put clones its value at once, and new memory costs more
-    /// than the copy into it.
+    /// A buffer for each size of pieces. Reusing it saves an allocation, and is safe because `put`
+    /// clones its value synchronously.
     static BUFFERS: RefCell<[Option<Uint8Array>; 2]> = const { RefCell::new([None, None]) };
 }
 
-/// The store that has the chunks of a log.
+/// The store that has the chunks of a log. The write-ahead log (`ENTRIES`) has its own.
 pub fn store_of(log: LogId) -> &'static str {
     if log == ENTRIES { JOURNAL } else { CHUNKS }
 }
@@ -90,11 +91,11 @@ pub fn is_piece(key: &JsValue) -> bool {
 
 /// The keys of a log from offset `from` (inclusive) to `to` (exclusive).
 pub fn span(log: LogId, from: Offset, to: Offset) -> Result<KeyRange, IoError> {
-    keys(&key_of(log, from), false, &key_of(log, to), true)
+    key_range(&key_of(log, from), false, &key_of(log, to), true)
 }
 
-/// The keys of a log after `last`, or else from offset `from` on, up to `until` (exclusive). It
-/// never ends within a chunk's pieces.
+/// The key range of a log's next page. It starts after `last` if that is given, and otherwise at
+/// `from`. It ends before `until`, and never ends within a chunk's pieces.
 pub fn page(
     log: LogId,
     from: Offset,
@@ -102,7 +103,7 @@ pub fn page(
     until: Option<Offset>,
 ) -> Result<KeyRange, IoError> {
     let end = key_of(log, until.unwrap_or(OFFSET_MAX));
-    keys(
+    key_range(
         last.unwrap_or(&key_of(log, from)),
         last.is_some(),
         &end,
@@ -110,9 +111,9 @@ pub fn page(
     )
 }
 
-/// The keys of the logs whose texts are between these two.
+/// The keys of the logs whose ids, as strings, sort between `after` and `before`.
 pub fn between_logs(after: &str, before: &str) -> Result<KeyRange, IoError> {
-    keys(
+    key_range(
         &Array::of2(&after.into(), &f64::MAX.into()),
         true,
         &Array::of1(&before.into()),
@@ -120,7 +121,7 @@ pub fn between_logs(after: &str, before: &str) -> Result<KeyRange, IoError> {
     )
 }
 
-fn keys(
+fn key_range(
     from: &JsValue,
     without_from: bool,
     to: &JsValue,
@@ -131,7 +132,8 @@ fn keys(
 
 /// Converts bytes to a value for IndexedDB.
 pub fn value_of(bytes: &[u8]) -> JsValue {
-    // The bytes count twice, because the frame in which they arrived is garbage too.
+    // Count the JavaScript memory that awaits collection: this copy, and the frame in which the
+    // bytes arrived.
     garbage::count(2 * bytes.len());
     // Copies the bytes: the structured clone of a view would copy the whole wasm memory.
     Uint8Array::from(bytes).into()
@@ -176,9 +178,10 @@ pub fn put_rows(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(),
     Ok(())
 }
 
-/// As `value_of`, in the buffer for this one of `SPLITS`. The value lasts until the next call.
+/// Copies the bytes into the reusable buffer of `SPLITS[split]`. The value lasts until the next
+/// call.
 fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
-    // The frame in which the bytes arrived is garbage.
+    // The buffer is reused, so only the frame in which the bytes arrived awaits collection.
     garbage::count(bytes.len());
     BUFFERS.with_borrow_mut(|buffers| {
         let buffer =
@@ -188,8 +191,8 @@ fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
     })
 }
 
-/// Assembles chunks from rows, which must come in the order of their keys. Zeros stand for what a
-/// piece lacks, so that the later pieces keep their positions.
+/// Assembles chunks from rows, which must come in the order of their keys. A missing or short piece
+/// is padded with zeros, so that the later pieces keep their positions.
 #[derive(Default)]
 pub struct Assembly {
     chunks: Vec<Chunk>,

@@ -37,7 +37,7 @@ use unknown_topics::{UnknownTopicReport, UnknownTopics};
 /// the middle of their work.
 const CLOSED_MAX: usize = 64;
 
-/// What the broker remembers of its clients' requests.
+/// The broker's record of its clients' requests.
 #[derive(Debug, Clone, Default)]
 pub(super) struct ClientActivity {
     readers: Readers,

@@ -32,7 +32,7 @@ fn check(code: i16, message: Option<&StrBytes>, topic: Option<&str>) -> Result<(
     }
 }
 
-/// As `check`, for the configs of a resource of this type.
+/// Like `check`, for the configs of a resource of this type.
 fn check_configs(
     code: i16,
     message: Option<&StrBytes>,
@@ -48,7 +48,7 @@ fn check_configs(
     })
 }
 
-/// As `check`, for a request that asks whether a group is of a newer type.
+/// Like `check`, for a request that asks whether a group is of a newer type.
 fn check_newer_group(code: i16, message: Option<&StrBytes>) -> Result<(), ClientError> {
     match ErrorCode::try_from_code(code) {
         Some(ErrorCode::GroupIdNotFound | ErrorCode::UnsupportedVersion) => Ok(()),

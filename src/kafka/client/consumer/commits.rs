@@ -90,7 +90,7 @@ struct Call {
 enum Kind {
     /// The offsets that the host has named in this call.
     Call(CallId),
-    /// What the host has processed.
+    /// The offsets that the host has processed.
     Processed,
     /// The offsets at which reading begins ("starts", see `start_positions.rs`). No event reports
     /// this commit, since hosts take a commit for finished work.

@@ -23,7 +23,7 @@ struct Poll {
 /// A batch that the host works on.
 #[derive(Debug, Clone)]
 struct DeliveredBatch {
-    /// When the host got it, or last reported progress.
+    /// The time at which the host got it, or last reported progress.
     since: Instant,
     first: i64,
     /// The offset after its last record.
@@ -34,7 +34,7 @@ struct DeliveredBatch {
     is_stale: bool,
 }
 
-/// What the host has finished of a batch.
+/// The part of a batch that the host has finished.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Finished {
     /// The first offset that it has not finished.
@@ -166,7 +166,7 @@ impl Deliveries {
         }
     }
 
-    /// As `ignore`, for all partitions but the `kept` ones.
+    /// Like `ignore`, for all partitions but the `kept` ones.
     pub fn ignore_others(&mut self, kept: impl Fn(&TopicPartition) -> bool) {
         self.postponed.retain(|tp, _| kept(tp));
         for (tp, batch) in &mut self.batches {
@@ -203,7 +203,7 @@ impl Deliveries {
             .min()
     }
 
-    /// When the poll ends, a pause ends for it, or the first batch is overdue.
+    /// The time at which the poll ends, a pause ends for it, or the first batch is overdue.
     pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let poll = self.poll.as_ref().map(|poll| poll.deadline);
         let retry = poll.and(self.postponed.values().min().copied());
@@ -215,8 +215,8 @@ impl Deliveries {
 }
 
 impl DeliveredBatch {
-    /// What the host has finished if it has come to `next`. `None` if the batch is stale, or if
-    /// `next` is outside it.
+    /// The part that the host has finished if it has come to `next`. `None` if the batch is stale,
+    /// or if `next` is outside it.
     fn finished(&self, next: i64) -> Option<Finished> {
         let is_valid = !self.is_stale && (self.first..=self.next).contains(&next);
         is_valid.then_some(Finished {

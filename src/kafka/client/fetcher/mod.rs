@@ -56,7 +56,7 @@ pub struct Fetcher {
     positions: Positions,
     /// The last number used in `Position::version`.
     last_version: u64,
-    /// What the host has paused, also of partitions that are not assigned.
+    /// The partitions that the host has paused, also those that are not assigned.
     pauses: Pauses,
     leaders: SortedMap<BrokerId, Leader>,
     /// The last number used in `Position::served`.
@@ -532,8 +532,8 @@ impl Fetcher {
         }
     }
 
-    /// When the next fetch or lookup is due. One that is due but not sent waits for the group's
-    /// committed offsets or for metadata, whose arrival starts the next turn.
+    /// The time at which the next fetch or lookup is due. One that is due but not sent waits for
+    /// the group's committed offsets or for metadata, whose arrival starts the next turn.
     pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let trim_at = self.starved_since.map(|since| since + TRIM_AFTER);
         let due = [self.starts.due_at, trim_at]

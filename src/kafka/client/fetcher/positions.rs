@@ -56,7 +56,7 @@ impl Positions {
         self.all.len() - self.without_offset.len()
     }
 
-    /// When the first pause after an error ends.
+    /// The time at which the first pause after an error ends.
     pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let pauses = self
             .unplanned

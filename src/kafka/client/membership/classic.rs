@@ -72,7 +72,7 @@ pub struct Classic {
     join_or_sync: Option<Tag>,
     heartbeat: Option<Tag>,
     heartbeat_at: Option<Instant>,
-    /// When the coordinator last answered this member.
+    /// The time at which the coordinator last answered this member.
     last_response_at: Option<Instant>,
     leaving: Option<Tag>,
     left: bool,

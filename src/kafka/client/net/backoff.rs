@@ -74,7 +74,7 @@ impl Backoff {
         self.until
     }
 
-    /// As `failed`, but each pause is at least `RETRY`.
+    /// Like `failed`, but each pause is at least `RETRY`.
     pub fn retry_at(&mut self, now: Instant, pace: Pace, salt: u64) -> Instant {
         self.failed(now, pace, salt).max(now + RETRY)
     }

@@ -30,7 +30,7 @@ pub(super) struct Connection {
     pub versions: Option<Versions>,
     pub queued: VecDeque<Queued>,
     pub in_flight: VecDeque<InFlight>,
-    /// When the last bytes came, or the connection was begun.
+    /// The time at which the last bytes came, or the connection was begun.
     pub received_at: Instant,
     throttled_until: Instant,
     /// The APIs whose last request was refused.

@@ -409,7 +409,7 @@ impl Net {
                 meta.leader = None;
                 meta.leader_epoch = Some(*newest);
             } else if std::mem::replace(newest, epoch) != epoch {
-                // What the brokers have refused may work after the election.
+                // Requests that the brokers have refused may work after the election.
                 self.connections
                     .values_mut()
                     .for_each(|connection| connection.refusals.clear());

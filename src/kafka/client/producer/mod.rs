@@ -182,7 +182,7 @@ struct SendCall {
     compression: Compression,
     deadline: Instant,
     called_at: Instant,
-    /// When the producer got the call, which may have waited in its host before.
+    /// The time at which the producer got the call, which may have waited in its host before.
     taken_at: Instant,
     unplaced: VecDeque<UnplacedRecords>,
     /// The number of its records in batches.

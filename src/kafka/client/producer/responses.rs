@@ -292,7 +292,7 @@ impl Producer {
         self.fail_calls(tp, &batch, error);
     }
 
-    /// As `batch_failed`, but leaves the sequence numbers alone.
+    /// Like `batch_failed`, but leaves the sequence numbers alone.
     pub(super) fn fail_calls(
         &mut self,
         tp: &TopicPartition,

@@ -83,7 +83,7 @@ pub(super) struct Session {
     pub unread: VecDeque<Unread>,
     /// The acknowledgements for the next request.
     pub acks: Acks,
-    /// When the acknowledgements are due, even without a fetch.
+    /// The time at which the acknowledgements are due, even without a fetch.
     acks_at: Option<Instant>,
     /// How many records the last fetch asked for.
     last_records_max: usize,

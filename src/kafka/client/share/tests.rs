@@ -108,8 +108,8 @@ impl Alone {
         alone
     }
 
-    /// As `joined`, with its session open and a poll for `records_max` records. Its second fetch is
-    /// the result.
+    /// Like `joined`, with its session open and a poll for `records_max` records. Its second fetch
+    /// is the result.
     fn polling(records_max: usize) -> (Self, (Tag, ShareFetchRequest)) {
         let mut alone = Self::joined();
         assert!(

@@ -166,7 +166,7 @@ impl Default for Current {
 pub struct Pattern {
     /// The topics.
     pub topics: SortedSet<TopicName>,
-    /// When they were looked up, in ms since the Unix epoch.
+    /// The time at which they were looked up, in ms since the Unix epoch.
     pub resolved_at: i64,
 }
 

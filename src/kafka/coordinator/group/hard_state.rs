@@ -367,7 +367,7 @@ impl HardState {
         before
     }
 
-    /// What the log says of a group. `None` if there is no such group.
+    /// A group's state according to the log. `None` if there is no such group.
     pub(super) fn group(&self, group: &str) -> Option<&StoredGroup> {
         self.groups.get(group)
     }

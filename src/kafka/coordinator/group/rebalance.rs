@@ -3,6 +3,8 @@
 //! In the join phase (PreparingRebalance) the members send JoinGroup. In the sync phase
 //! (CompletingRebalance) they send SyncGroup, and get their assignments. Each phase ends when all
 //! members have sent their request, or when the rebalance timeout expires.
+//!
+//! A `turn` is the handling of one input. Through it, a group sends responses and sets timers.
 
 use tabmq_base::coded;
 use tabmq_base::coded::Coded;
@@ -54,6 +56,7 @@ impl ClassicGroup {
     /// Completes the join phase if all members have joined. The initial delay always runs to its
     /// end.
     pub(super) fn complete_join_if_all_joined(&mut self, turn: &mut ShardTurn<'_>) {
+        // A group that was empty before this rebalance is in its initial delay.
         let may_end_early =
             self.state() == State::PreparingRebalance && self.previous != Some(State::Empty);
         if may_end_early && self.all_joined() {
@@ -227,7 +230,7 @@ impl ClassicGroup {
     fn session_expired(&mut self, turn: &mut ShardTurn<'_>, id: &str) {
         if self.pending_join.contains(id) {
             self.remove(id);
-            return self.complete_join_if_last_was_waited_for(turn);
+            return self.complete_join_after_removal(turn);
         }
 
         let Some(member) = self.member_mut(id) else {
@@ -255,14 +258,14 @@ impl ClassicGroup {
             State::Stable | State::CompletingRebalance => {
                 self.rebalance_or_complete_join(turn, reason)
             }
-            State::PreparingRebalance => self.complete_join_if_last_was_waited_for(turn),
+            State::PreparingRebalance => self.complete_join_after_removal(turn),
             State::Empty => {}
         }
     }
 
     /// Completes the join phase if the member that was just removed was the last one missing.
     /// Unlike `complete_join_if_all_joined`, this also ends the initial delay.
-    fn complete_join_if_last_was_waited_for(&mut self, turn: &mut ShardTurn<'_>) {
+    fn complete_join_after_removal(&mut self, turn: &mut ShardTurn<'_>) {
         if self.state() == State::PreparingRebalance && self.all_joined() {
             self.complete_join(turn);
         }

@@ -71,7 +71,7 @@ pub enum GroupRecord {
     Consumer {
         /// The group.
         group: String,
-        /// Whether it is a consumer group or a share group.
+        /// The kind of group: a consumer group or a share group.
         kind: GroupKind,
         /// The part of the group that changes.
         change: GroupChange,

@@ -30,7 +30,7 @@ const COMPRESSED_BYTES_MIN: usize = 8 << 10;
 const RECORD_OVERHEAD: usize = 36;
 const HEADER_OVERHEAD: usize = 10;
 
-/// What the target's topic accepts.
+/// The limits on the batches that the target's topic accepts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Packing {
     /// `max.message.bytes`.

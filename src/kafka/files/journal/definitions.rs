@@ -28,7 +28,7 @@ pub struct Queue {
     pub vhost: String,
     /// Its name.
     pub name: String,
-    /// Whether it is a queue, a stream or an exchange.
+    /// The kind of definition: a queue, a stream or an exchange.
     pub kind: QueueKind,
     /// The topic of a stream, or `x-kafka-topic`.
     pub topic: Option<String>,

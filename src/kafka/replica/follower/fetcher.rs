@@ -331,7 +331,7 @@ impl Fetcher {
         }
     }
 
-    /// When the next pause or wait ends.
+    /// The time at which the next pause or wait ends.
     pub(crate) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         if self.in_flight.len() >= IN_FLIGHT_MAX || !self.session.may_request() {
             return None;

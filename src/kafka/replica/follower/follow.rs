@@ -68,7 +68,7 @@ impl Followers {
         self.due = true;
     }
 
-    /// When the next pause ends.
+    /// The time at which the next pause ends.
     pub(crate) fn next_deadline(&self) -> Option<Instant> {
         self.deadline
     }

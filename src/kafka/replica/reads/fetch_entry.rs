@@ -52,7 +52,7 @@ pub(crate) struct SentOffsets {
 }
 
 impl SentOffsets {
-    /// Before the first response.
+    /// The value before the first response.
     pub(crate) const NOTHING: SentOffsets = SentOffsets {
         high_watermark: -1,
         log_start: -1,

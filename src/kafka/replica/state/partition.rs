@@ -399,7 +399,7 @@ impl Partition {
     }
 
     /// True while the committed ISR is smaller than `min.insync.replicas`: acks=all is refused and
-    /// the high watermark stands still (KIP-966).
+    /// the high watermark does not advance (KIP-966).
     pub(crate) fn is_under_min_isr(&self) -> bool {
         self.isr.len() < self.min_insync_replicas() && !mutated(Mutation::IgnoreMinIsr)
     }

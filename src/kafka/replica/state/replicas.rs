@@ -91,7 +91,7 @@ impl PendingIo {
         }
     }
 
-    /// As `submit_log`, but appends may use the storage's reserve.
+    /// Like `submit_log`, but appends may use the storage's reserve.
     pub(crate) fn submit_tail(&mut self, turn: &mut Turn<'_>, partition: &mut Partition) {
         let purpose = IoPurpose::Log {
             log: partition.id,

@@ -35,10 +35,10 @@ pub(crate) struct Shortage {
     pub(crate) round: Option<Round>,
     /// The cleaning that has ended last.
     pub(crate) last: Option<Round>,
-    /// When the pause before the next cleaning ends.
+    /// The time at which the pause before the next cleaning ends.
     pub(crate) next_at: Instant,
-    /// When the lack of space was last seen. A storage without a reserve seems to have room until
-    /// its next write fails, so a short break does not end the shortage.
+    /// The time at which the lack of space was last seen. A storage without a reserve seems to have
+    /// room until its next write fails, so a short break does not end the shortage.
     pub(crate) seen_at: Instant,
 }
 

@@ -51,7 +51,7 @@ impl Pacing {
         self.next_step = None;
     }
 
-    /// When the next step is due.
+    /// The time at which the next step is due.
     pub(crate) fn next_deadline(&self) -> Option<Instant> {
         self.next_step
     }

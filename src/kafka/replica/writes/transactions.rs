@@ -12,7 +12,7 @@ use tabmq_protocol::messages::ProduceRequest;
 use crate::state::partition::Partition;
 use crate::state::replicas::Replicas;
 
-/// What the transaction coordinator says about partitions that a producer wants to write to. `Ok`:
+/// The transaction coordinator's verdict on partitions that a producer wants to write to. `Ok`:
 /// the partition belongs to the transaction, as of the time when the partition's log ended at this
 /// offset.
 pub type Verified = SortedMap<TopicPartition, Result<Offset, ErrorCode>>;

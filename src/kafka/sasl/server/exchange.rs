@@ -40,7 +40,7 @@ pub(super) enum Exchange {
     Proof(Box<Challenge>),
 }
 
-/// What the server keeps of SCRAM's first round, to check the client's proof.
+/// The state that the server keeps from SCRAM's first round, to check the client's proof.
 #[derive(Clone)]
 pub(super) struct Challenge {
     mechanism: ScramMechanism,

@@ -46,7 +46,7 @@ pub struct Context<'a> {
     pub api_versions: &'a dyn Fn(&ApiVersionsRequest, i16) -> ApiVersionsResponse,
 }
 
-/// What the broker must do next. Frames begin with their length.
+/// The broker's next action. Frames begin with their length.
 #[derive(Clone)]
 pub enum Step {
     /// Call `next` again when this need is met.
@@ -59,7 +59,7 @@ pub enum Step {
         frame: Bytes,
         /// The user's name.
         user: String,
-        /// What the client has sent after its login.
+        /// The bytes that the client has sent after its login.
         unread: Bytes,
     },
     /// Close the connection.

@@ -409,7 +409,8 @@ impl Folder {
         Ok(())
     }
 
-    /// Of the last extent that begins below `end`, the part whose chunks have a base in `bases`.
+    /// Finds the last extent that begins below `end`, and returns the part whose chunks have a base
+    /// in `bases`.
     fn part_within(
         &mut self,
         log: LogId,

@@ -1,22 +1,25 @@
-//! The write-ahead log, which executes a storage's operations in a `Database` with few rows. A
+//! The write-ahead log, which reduces the number of rows that a commit writes to a `Database`. A
 //! commit that appends a little to many logs would need a row for each log. Instead it becomes one
 //! *entry* of the write-ahead log. The data in the entries is *unflushed*: it is kept in memory,
-//! and read from there, until a flush moves it into the rows of its own log, as bundles (`bundle`).
+//! and read from there, until a flush moves it into the rows of its own log, as bundles: rows that
+//! hold several chunks.
 //!
 //! Each commit keeps three rules, so a crash between any two loses nothing:
 //!
 //! - A log consists of its rows in the database, followed by its unflushed data.
 //! - Replaying the stored entries restores the unflushed data. When a log's data moves to its rows,
 //!   an entry records that as a deletion.
-//! - While a log has unflushed data, all its changes are in entries. Its deletions also go to the
-//!   database at once, because they free space, whereas moving the log would need space.
+//! - While a log has unflushed data, all its changes are in entries. A deletion goes both into an
+//!   entry and to the log's rows, so that it frees space at once. Moving the log first would need
+//!   space.
 //!
 //! A *flush* moves all logs that have unflushed data when it begins, a few in each step. Its last
-//! step deletes the earlier entries. A busy log soon replaces the segment row that holds its
-//! checkpoint, so a step copies that row into its own entry instead of moving it.
+//! step deletes the earlier entries. Besides its chunks, a log has a *segment row* with the
+//! metadata of each segment. A busy log soon replaces the one that holds its latest checkpoint, so
+//! a step copies that row into its own entry instead of moving it.
 //!
-//! The flag `Commit::flush` is a different matter: it asks the database to sync a commit to the
-//! disk.
+//! The flag `Commit::flush` has nothing to do with such a flush: it asks the database to sync a
+//! commit to the disk.
 
 pub(crate) mod entry;
 mod merging;
@@ -46,7 +49,7 @@ pub const ENTRIES: LogId = LogId {
 /// The number of rows that are read at once to find bundles.
 const ENDS_AT_ONCE: usize = 16;
 
-/// After this many commits in a row that append less than `SMALL_COMMIT_BYTES`, the next such
+/// After this many consecutive commits that append less than `SMALL_COMMIT_BYTES`, the next such
 /// commit becomes an entry, which a database may store faster. A lower number would not pay,
 /// because a large append to the same log must first move the log's unflushed data.
 const SMALL_COMMITS: usize = 8;
@@ -60,8 +63,8 @@ pub struct Limits {
     pub appends: usize,
     /// An append is small below this size.
     pub small_bytes: usize,
-    /// A flush begins when the entries have this many bytes for each log with unflushed data. At
-    /// least 32 logs are counted.
+    /// A flush begins when the entries have this many bytes for each log with unflushed data. The
+    /// threshold is `bytes_each * max(logs, 32)`.
     pub bytes_each: usize,
     /// A flush also begins when the entries have this many bytes in all. At twice as many, writes
     /// wait for it.
@@ -97,11 +100,11 @@ impl Default for Limits {
 pub enum Due {
     /// There is nothing worth moving.
     Never,
-    /// When the storage has nothing else to do.
+    /// The step is due when the storage has nothing else to do.
     WhenIdle,
-    /// Between two writes.
+    /// The step is due between two writes.
     Soon,
-    /// Before the next write.
+    /// The step is due before the next write.
     Now,
 }
 
@@ -116,7 +119,7 @@ pub struct WriteAheadLog {
     state: RefCell<State>,
     /// The reads of logs that are under way in the database.
     reads: Cell<usize>,
-    /// The number of commits in a row that have appended little.
+    /// The number of consecutive commits that have appended little.
     small_commits: Cell<usize>,
 }
 
@@ -149,9 +152,11 @@ struct State {
     damaged: Vec<(Offset, usize)>,
     /// True until a flush has deleted the damaged entries.
     has_damaged: bool,
-    /// The bytes of the damaged entries, which that flush keeps as small values.
+    /// The bytes of the damaged entries, which that flush saves under the metadata keys
+    /// `set-aside/…`.
     unreadable: Vec<bytes::Bytes>,
     flush: Option<Flush>,
+    /// The closed segments whose rows may be merged.
     closed: ClosedSegments,
 }
 
@@ -181,7 +186,7 @@ impl WriteAheadLog {
 
         // A write to a log's rows would wait for the reads under way, even for those of other logs.
         // An entry does not wait, so it is preferred during reads.
-        let appends = if self.count_small_commit(ops) || self.reads.get() > 0 {
+        let appends = if self.extend_small_commit_streak(ops) || self.reads.get() > 0 {
             0
         } else {
             self.limits.appends
@@ -205,12 +210,12 @@ impl WriteAheadLog {
     }
 
     /// Counts a commit. True if it is small, and follows at least `SMALL_COMMITS` small ones.
-    fn count_small_commit(&self, ops: &[&IoOp]) -> bool {
+    fn extend_small_commit_streak(&self, ops: &[&IoOp]) -> bool {
         let mut bytes = 0;
         for op in ops {
             match op {
-                // A damaged entry would cut the metadata log unnoticed, and a single voter would
-                // then forget topics.
+                // Don't prefer an entry for the metadata log: a damaged entry would silently
+                // truncate it, and a single voter would then forget topics.
                 IoOp::Append {
                     log: LogId::METADATA,
                     ..
@@ -293,21 +298,23 @@ impl WriteAheadLog {
             size += self.state.borrow().plan_move(log, &mut commit, &mut entry);
         }
 
-        let mut keeps_rows = false;
+        let mut keeps_segment_rows = false;
         for (moved, in_entry) in commit.changes.iter_mut().zip(&mut entry) {
-            // A row that only updates a checkpoint stays in the write-ahead log. The first row of a
-            // segment must move, or a damaged entry could leave moved chunks without their row.
+            // A segment row that lies before the moved chunks only updates a checkpoint, and stays
+            // in the write-ahead log. The row of a new segment must move, or a damaged entry could
+            // leave moved chunks without their segment row.
             if matches!((&moved.rows[..], &moved.chunks[..]), ([row], [first, ..]) if row.base < first.base)
             {
                 std::mem::swap(&mut moved.rows, &mut in_entry.rows);
-                keeps_rows = true;
+                keeps_segment_rows = true;
             }
         }
 
         let is_last = flush.logs.is_empty();
         // If no unflushed data remains, no entry is needed, not even one that records this move.
-        let flushes_all =
-            is_last && !keeps_rows && entry.len() == self.state.borrow().unflushed.log_count();
+        let flushes_all = is_last
+            && !keeps_segment_rows
+            && entry.len() == self.state.borrow().unflushed.log_count();
         if is_last {
             let until = if flushes_all { ALL.end } else { flush.until };
             // The range begins at the first stored entry, because LevelDB would otherwise walk over
@@ -339,7 +346,7 @@ impl WriteAheadLog {
         }
         committed?;
 
-        if keeps_rows {
+        if keeps_segment_rows {
             state.stale_until = state.next;
         }
         if is_last && !flushes_all {
@@ -353,7 +360,7 @@ impl WriteAheadLog {
     }
 
     /// Commits `commit` and `entry` in one transaction. The changes in `commit` refer to chunks,
-    /// and are first translated into changes of rows.
+    /// and are first translated into changes of database rows.
     async fn commit(
         &self,
         db: &impl Database,
@@ -460,9 +467,9 @@ impl State {
                 }
                 (_, Some(log)) => {
                     bulky_logs.insert(log);
-                    // A move needs space, so an operation that a full storage still accepts does
-                    // not cause one. A rewrite is the exception: its chunks lie before rows of the
-                    // database, whereas unflushed data must follow them.
+                    // A move needs space, so skip it for operations that must succeed on a full
+                    // disk, which are those with a `Claim`. A rewrite is the exception: its chunks
+                    // lie before rows of the database, whereas unflushed data must follow them.
                     let rewrites = matches!(op, IoOp::Rewrite { chunks, .. } if !chunks.is_empty());
                     if (rewrites || op.claim() == Claim::None) && moved.insert(log) {
                         self.plan_move(log, &mut commit, &mut entry);

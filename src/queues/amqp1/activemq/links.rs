@@ -24,7 +24,7 @@ pub struct Link {
     temporary: Option<Address>,
 }
 
-/// What the client uses a link for.
+/// The purpose for which the client uses a link.
 #[derive(Debug, Clone)]
 pub enum Role {
     /// Without a destination, each message names its own.

@@ -22,7 +22,7 @@ pub struct Link {
     pub is_ending: bool,
 }
 
-/// What the client uses a link for.
+/// The purpose for which the client uses a link.
 #[derive(Debug, Clone, Default)]
 pub enum Role {
     #[default]

@@ -78,7 +78,7 @@ impl Fields {
         }
     }
 
-    /// As `number`, for a mandatory field.
+    /// Like `number`, for a mandatory field.
     pub fn required(&self, index: usize) -> Result<u32, Error> {
         let number = self
             .get(index)

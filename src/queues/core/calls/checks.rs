@@ -14,10 +14,10 @@ use crate::store::Mark;
 use crate::vhost::Vhost;
 use crate::{Client, Error, ErrorKind, Queues, SessionId, Table};
 
-/// The name that a session consumes for direct replies. With a suffix, it is the name of that
-/// session's queue.
+/// The pseudo-queue of direct reply-to. With a suffix, it names the reply queue of one session.
 pub(super) const REPLY_TO: &str = "amq.rabbitmq.reply-to";
-/// The size limit of a definition, and of its arguments alone, so that it fits in one batch.
+/// The size limit of a definition, which must fit in one record batch. Its argument table is
+/// checked against the same limit.
 const DEFINITION_BYTES_MAX: usize = 256 << 10;
 
 pub(super) fn queue_named<'a>(vhost: &'a str, name: &'a str) -> Resource<'a> {
@@ -150,7 +150,7 @@ impl Queues {
             .map(|(session, vhost)| (session.client.clone(), vhost))
     }
 
-    /// A queue that a client can name.
+    /// Finds a queue by name. Direct reply-to queues are hidden.
     pub(super) fn lookup(&self, vhost: &str, name: &str) -> Option<&Queue> {
         let queue = self.queues.get(self.vhosts.get(vhost)?.queues.get(name)?)?;
         (queue.role != Role::Reply).then_some(queue)
@@ -167,9 +167,9 @@ impl Queues {
             .ok_or_else(|| not_found(resource))?;
         check_owner(queue, session)?;
 
-        // A queue that is fed by a topic may also need the right to read that topic. In `/` it
-        // doesn't, because its declarer has passed the topic on, as with a binding. But permissions
-        // in other virtual hosts say nothing about topics.
+        // Outside `/`, the client also needs read access to the queue's source topic, because
+        // permissions there say nothing about topics. In `/`, access to the queue is enough, as
+        // with a binding.
         if let Some(topic) = queue
             .settings
             .source_topic
@@ -191,7 +191,8 @@ impl Queues {
         Ok(())
     }
 
-    /// Makes a session's barriers wait for a definition, which another session may have made.
+    /// Makes a session's barriers wait for a definition, which another session may have made. A
+    /// barrier (`Output::Barrier`) tells a session that its earlier writes are committed.
     pub(super) fn await_definition(&mut self, session: SessionId, key: &[u8]) {
         if let Some(session) = self.sessions.get_mut(&session) {
             session.defined = session.defined.max(self.store.defined_at(key));
@@ -203,8 +204,9 @@ impl Queues {
     pub(super) fn await_writes(&mut self, session: SessionId, before: Mark) {
         let after = self.store.journal.mark();
         if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
-            let may_overtake = self.store.journal.has_only_removals_after(before);
-            *if may_overtake {
+            // Removals have a mark of their own, because they may overtake other records.
+            let has_only_removals = self.store.journal.has_only_removals_after(before);
+            *if has_only_removals {
                 &mut session.acked
             } else {
                 &mut session.written
@@ -222,8 +224,9 @@ impl Queues {
         let result = change(self);
         let after = self.store.journal.mark();
         if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
-            let may_overtake = self.store.journal.has_only_removals_after(before);
-            *if may_overtake {
+            // Removals have a mark of their own, because they may overtake other records.
+            let has_only_removals = self.store.journal.has_only_removals_after(before);
+            *if has_only_removals {
                 &mut session.purged
             } else {
                 &mut session.defined

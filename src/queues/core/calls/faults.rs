@@ -93,7 +93,7 @@ impl Queues {
         effect.is_some()
     }
 
-    /// When the next delayed ack takes effect.
+    /// The time at which the next delayed ack takes effect.
     pub(super) fn next_late_ack(&self) -> Option<Instant> {
         self.faults.late_acks.keys().next().map(|(at, _)| *at)
     }

@@ -16,7 +16,8 @@ const HEAD_BYTES: u64 = 256;
 /// The codes of the states waiting, delayed, active and failed, in the order of the counts.
 const STATES: [u8; 4] = [0, 1, 2, 3];
 
-/// When the job was added, its message, its state, and the progress that its worker has reported.
+/// The time at which the job was added, its message, its state, and the progress that its worker
+/// has reported.
 pub type JobRow = (u64, u64, u8, String);
 
 impl JobQueue {

@@ -8,8 +8,8 @@ use crate::stats::Stat;
 use crate::{DeathReason, DeliveryId, Event, MessageId, Outcome, Queues, SessionId};
 
 impl Queues {
-    /// Settles deliveries of this session, all before anything is dispatched. Those of a deleted
-    /// queue are ignored.
+    /// Settles all the given deliveries of this session first, and then dispatches. Deliveries of a
+    /// deleted queue are ignored.
     pub fn settle(&mut self, session: SessionId, deliveries: &[DeliveryId], outcome: Outcome) {
         if outcome == Outcome::Ack && self.withholds_acks(session, deliveries) {
             return;
@@ -51,7 +51,7 @@ impl Queues {
             match outcome {
                 Outcome::Ack => self.acknowledge(&held),
                 Outcome::Requeue if keeps_position => self.requeue(held.queue, held.message, true),
-                Outcome::Requeue => self.give_back(&held),
+                Outcome::Requeue => self.requeue_for_client(&held),
                 Outcome::Reject => {
                     if let Some(entry) = self.take_entry(held.queue, held.message) {
                         self.leave(held.queue, entry, Some(DeathReason::Rejected));
@@ -67,8 +67,8 @@ impl Queues {
         self.await_writes(session, before);
     }
 
-    /// Ends a session's hold on a delivery, which gives its consumer room. The entry is still among
-    /// its queue's held ones.
+    /// Ends a session's hold on a delivery, which frees one of its consumer's prefetch slots. The
+    /// entry is still among its queue's held ones.
     pub(super) fn take_delivery(
         &mut self,
         session: SessionId,
@@ -84,8 +84,8 @@ impl Queues {
         {
             consumer.unacked -= 1;
             if !consumer.has_turn && was_full {
-                // The consumer shares the room with the session's other consumers, at the next
-                // `resume`.
+                // The session's own limit was reached, so the consumer competes with the session's
+                // other consumers for the free slot, at the next `resume`.
                 session.passed_over.insert((consumer.served_at, id));
             } else if !consumer.has_turn {
                 self.offer(id);
@@ -122,10 +122,11 @@ impl Queues {
         }
     }
 
-    /// Requeues at a client's wish. As in RabbitMQ, a quorum queue without a delivery limit puts
-    /// the entry at the back, because it could block the others for ever. Subscribers of JMS search
-    /// by id, so with them it keeps its position.
-    fn give_back(&mut self, held: &HeldDelivery) {
+    /// Requeues a delivery for a nack or reject with requeue. As in RabbitMQ, a quorum queue
+    /// without a delivery limit puts the entry at the back, because it could block the others for
+    /// ever. JMS consumers scan the queue in id order, so if there are any, the entry keeps its id
+    /// and position.
+    fn requeue_for_client(&mut self, held: &HeldDelivery) {
         let queue = self
             .queues
             .get(&held.queue)
@@ -145,8 +146,8 @@ impl Queues {
         }
     }
 
-    /// Makes a held entry ready again. One that has not left the server does not count towards the
-    /// delivery limit.
+    /// Makes a held entry ready again. If `was_sent` is false, the requeue does not count towards
+    /// the delivery limit.
     pub(super) fn requeue(&mut self, id: QueueId, message: MessageId, was_sent: bool) {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;

@@ -62,7 +62,7 @@ pub(crate) struct Shovel {
     pub name: Name,
     pub spec: Arc<ShovelSpec>,
     pub phase: Phase,
-    /// When the phase began.
+    /// The time at which the phase began.
     pub since: Instant,
     /// The skew at that time.
     pub skew: Skew,

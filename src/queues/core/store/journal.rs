@@ -19,7 +19,7 @@ const OVERTAKING_GROUP_MAX: usize = 16_384;
 /// What Kafka's format adds to a record, at most.
 const RECORD_OVERHEAD: usize = 16;
 
-/// What the store must do when a record is committed.
+/// The action that the store must take when a record is committed.
 #[derive(Debug, Clone)]
 pub(super) enum CommitAction {
     /// A content begins at this record.

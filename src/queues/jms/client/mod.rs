@@ -56,7 +56,8 @@ pub struct Login {
     pub client_id: String,
     /// The user's name, which is only shown.
     pub user: String,
-    /// What the client gives again when it reconnects, so that it replaces its old connection.
+    /// The token that the client gives again when it reconnects, so that it replaces its old
+    /// connection.
     pub token: Option<Bytes>,
 }
 

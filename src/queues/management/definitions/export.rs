@@ -10,8 +10,8 @@ use crate::request::response::{Reply, bad_request};
 use crate::resources::status::{cluster_name, version};
 use crate::resources::{accounts, bindings, parameters, topology};
 
-/// Of all virtual hosts, or of one. Then the items don't name it, so that they can be loaded into
-/// another.
+/// The definitions of all virtual hosts, or of one. In the latter case the items don't name it, so
+/// that they can be loaded into another.
 pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     call.administrator()?;
     let all = &*call.queues;

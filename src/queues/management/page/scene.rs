@@ -134,7 +134,7 @@ pub(crate) fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView, messag
     })
 }
 
-/// What the arguments and the policy amount to. Times are in ms.
+/// The limits that result from the arguments and the policy. Times are in ms.
 fn limits_json(settings: &QueueSettings) -> Json {
     let ms = |time: Option<Duration>| time.map(|time| time.as_millis() as u64);
     json!({

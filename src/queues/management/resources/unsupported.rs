@@ -19,7 +19,7 @@ pub fn lacking_component(component: &str) -> String {
     }
 }
 
-/// The answer to a request that no endpoint has taken.
+/// The answer to a request that matches no endpoint.
 pub fn answer(method: &str, path: &[&str]) -> Reply<Json> {
     let Some((sentence, is_list)) = lacking(path) else {
         let reason = "tabmq's management API has no such endpoint";

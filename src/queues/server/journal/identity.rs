@@ -30,7 +30,7 @@ const REFUSAL_USUAL: Duration = Duration::from_secs(5);
 const OUTSIDER_TIMEOUT_MS: i32 = 1000;
 const MEMBER_TIMEOUT_MS: i32 = 999;
 
-/// What the coordinator has answered.
+/// The coordinator's response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reply {
     /// To `request`.

@@ -392,7 +392,7 @@ impl Journal {
         }
     }
 
-    /// When the next turn is due.
+    /// The time at which the next turn is due.
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
         let own = match &self.phase {
             Phase::Fencing => self.topic.retry.deadline(now),

@@ -67,7 +67,7 @@ struct Heartbeat {
 /// This server's membership in the group of all servers that share the journal.
 #[derive(Debug, Clone)]
 pub struct Member {
-    /// What the member reports about itself in JoinGroup. A change makes it join again.
+    /// The status that the member reports in JoinGroup. A change makes it join again.
     pub status: Status,
     /// While true, the member sends no heartbeats or joins, so the coordinator removes it.
     pub is_suspended: bool,
@@ -91,7 +91,7 @@ pub struct Member {
     is_known: bool,
     /// The times of the coordinator's first and last response since contact was last lost.
     contact: Option<(Instant, Instant)>,
-    /// When the last heartbeat that confirmed the current generation was sent.
+    /// The time at which the last heartbeat that confirmed the current generation was sent.
     confirmed_at: Option<Instant>,
     failure: Option<Failure>,
     refusal: Option<Failure>,

@@ -61,9 +61,10 @@ enum Stage {
 #[derive(Debug, Clone, Default)]
 struct Candidacy {
     query: Option<PredecessorQuery>,
-    /// What the first query has found, and when the second one is due.
+    /// The result of the first query, and the time at which the second one is due.
     first: Option<(Predecessor, Instant)>,
-    /// When the queries allowed the takeover. A later heartbeat must confirm the generation.
+    /// The time at which the queries allowed the takeover. A later heartbeat must confirm the
+    /// generation.
     cleared_at: Option<Instant>,
 }
 
@@ -431,8 +432,8 @@ impl Failover {
                 CUT_OFF.to_owned()
             }
             Some((generation, Role::Follower(label))) => {
-                // A generation that has outlasted a break proves nothing: the active member's
-                // session may be about to end.
+                // A generation that has outlasted a loss of contact proves nothing: the active
+                // member's session may be about to end.
                 self.saw_active.take_if(|(seen, _)| *seen != generation);
                 self.saw_active
                     .get_or_insert((generation, self.member.in_contact_since(now)));

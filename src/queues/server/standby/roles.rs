@@ -38,7 +38,7 @@ pub enum Role {
 }
 
 impl Status {
-    /// `in_contact`: for how long the coordinator has answered without a break.
+    /// `in_contact`: for how long the coordinator has answered without interruption.
     pub fn encode(&self, in_contact: Duration) -> Bytes {
         let head = [0, if self.is_active { ACTIVE } else { 0 }];
         let in_contact = u32::try_from(in_contact.as_millis()).unwrap_or(u32::MAX);

@@ -66,7 +66,7 @@ pub struct Changes {
     /// The topic of each append that the producer has.
     appends: BTreeMap<u64, Name>,
     producer: Producer,
-    /// When the producer needs a turn.
+    /// The time at which the producer needs a turn.
     producer_at: Option<Instant>,
     /// Warnings about refused configs, and about failures whose reason may reach no client.
     pub warnings: Warnings,

@@ -144,7 +144,7 @@ pub struct Reader {
     pub topic_id: Option<Uuid>,
     /// By partition.
     pub cursors: SortedMap<i32, Cursor>,
-    /// When the reader stops waiting for its start offsets. `None` once it has opened.
+    /// The time at which the reader stops waiting for its start offsets. `None` once it has opened.
     pub opens_until: Option<Instant>,
     /// The id of the topic that had the name before. A broker that lags behind may still name it.
     deleted_id: Option<Uuid>,

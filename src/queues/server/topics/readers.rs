@@ -68,7 +68,7 @@ pub struct Readers {
     topics: SortedMap<TopicName, usize>,
     lookups: SortedMap<Tag, PartitionRequest>,
     fetches: SortedMap<Tag, (Route, Plan)>,
-    /// When the cursors are looked at next.
+    /// The time at which the cursors are looked at next.
     due_at: Option<Instant>,
     metadata_version: u64,
     /// The reader that comes first in the next plans.

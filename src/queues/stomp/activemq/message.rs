@@ -153,7 +153,7 @@ pub(crate) fn write(frame: &mut Writer, dispatch: &Dispatch, destinations: &Dest
     frame.end(&message.body);
 }
 
-/// As Java prints it.
+/// The value as Java prints it.
 fn printed(value: &Value) -> String {
     match value {
         Value::Binary(bytes) => String::from_utf8_lossy(bytes).into_owned(),

@@ -87,7 +87,8 @@ pub(super) fn with_headers(frame: &Frame, has_prefix: fn(&str) -> bool) -> Resul
     Ok(frame)
 }
 
-/// As Java's `URLDecoder`. A `%` without two hex digits stays, as in the selector `name LIKE 'a%'`.
+/// Decodes like Java's `URLDecoder`. A `%` without two hex digits stays, as in the selector
+/// `name LIKE 'a%'`.
 fn decoded(mut rest: &[u8]) -> Bytes {
     let digit = |byte: Option<&u8>| char::from(*byte?).to_digit(16);
     let mut plain = Vec::with_capacity(rest.len());

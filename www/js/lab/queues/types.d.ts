@@ -1,4 +1,4 @@
-// What the engine answers about the queues of a run (lab/src/queues/scene.rs).
+// The types of the engine's responses about the queues of a run (lab/src/queues/scene.rs).
 import type { Consumer, Message, Producer, Queue, Scene, TraceEvent } from '../../views/picture/queues/types.js'
 import type { Fact, Process } from '../types.js'
 
@@ -7,7 +7,7 @@ type Program = {
   label: string
   state: Process
   paceMs: number
-  /** Of a sender or a receiver: `/queue/NAME` or `/topic/NAME`. */
+  /** The destination of a sender or a receiver: `/queue/NAME` or `/topic/NAME`. */
   destination?: string
 }
 
@@ -24,7 +24,7 @@ export type Publisher = Producer &
 /** `finished`: its last messages, the newest first. There, `redelivered` marks a repeat. */
 export type Worker = Consumer & Program & { finished: Message[]; outputs: { kind: string; name: string }[] }
 
-/** What the picture of queues draws of a run at one time. */
+/** The state of a run at one time, as the picture of queues draws it. */
 export interface QueueScene extends Omit<Scene, 'state' | 'consumers' | 'queues'> {
   /** In the Lab, a message is `redelivered` only if a worker has had it. */
   queues: (Omit<Queue, 'messages'> & { messages: (Message & { number?: number | null })[] })[]

@@ -50,7 +50,7 @@ export async function audit(book, source) {
 /**
  * Compares the first and last record of a run with the log. The run is kept if both match, and lost if neither does.
  * @param {import('./book.js').Open} run
- * @param {number} end of the log
+ * @param {number} end the end offset of the log
  * @param {Read} read
  */
 async function outcomeOf({ from, to, prints }, end, read) {

@@ -9,7 +9,7 @@
  * @property {number} from
  * @property {number} to exclusive
  * @property {number} at ms since the epoch
- * @property {string} [group] of a delivery
+ * @property {string} [group] the group of a delivery
  */
 
 const STEPS_MAX = 40_000

@@ -15,8 +15,7 @@ export const meaningOf = (kind, state) => (kind === 'share' ? t(`groups.share.${
  * Kafka's name for a group's state, with its meaning.
  * @param {Kind} kind
  * @param {string} state
- * @param {import('../../state/sources.js').Silence | null} silence of its
- *   coordinator
+ * @param {import('../../state/sources.js').Silence | null} silence the silence of its coordinator
  */
 export function stateOf(kind, state, silence) {
   const tone = silence ? '' : ({ Stable: 'good', Empty: '', Dead: '' }[state] ?? 'warn')
@@ -34,7 +33,7 @@ export const kindOf = (kind) =>
  * The facts that groups of a kind have: the generation of a classic group, the epochs of the others, the assignor.
  * @param {Kind} kind
  * @param {number} generation -1 if it is not known
- * @param {number} count of members
+ * @param {number} count the number of members
  * @param {import('../../../sdk/index.js').GroupDescription | null} described
  */
 export function factsOf(kind, generation, count, described) {

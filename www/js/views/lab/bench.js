@@ -1,4 +1,5 @@
-// What the Lab and each lesson show: the clock, the picture, and under it one panel or what the reader has clicked.
+// The layout of the Lab and of each lesson: the clock, the picture, and under it one panel or what the reader has
+// clicked.
 import { html, noChange } from 'lit'
 import { lang, t } from '../../i18n/index.js'
 import { hasQueues, queuePart } from '../../lab/queue-part.js'
@@ -28,7 +29,7 @@ class Bench extends Part {
   hasClock = true
 
   /**
-   * What the panel was drawn from. It changes less often than the picture.
+   * The inputs from which the panel was drawn. They change less often than the picture.
    * @type {unknown[]}
    */
   #drawn = []

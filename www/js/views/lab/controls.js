@@ -1,4 +1,5 @@
-// What the reader can do in free play: the common commands on the picture, and more for a chosen broker or client.
+// The controls of a Lab run outside any lesson: the common commands on the picture, and more for a chosen broker or
+// client.
 import { html, nothing } from 'lit'
 import { t } from '../../i18n/index.js'
 import { commandOf, instancesOf } from '../../lab/commands.js'

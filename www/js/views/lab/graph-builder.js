@@ -37,7 +37,7 @@ const LOST = { topics: ['lost', 'missing', 'failed'], publishers: ['unrouted', '
 /**
  * @param {LedgerRow[] | undefined} rows
  * @param {string} figure
- * @param {string} [name] of one row
+ * @param {string} [name] the name of one row
  */
 const figureOf = (rows = [], figure, name) =>
   sum(rows.flatMap((row) => (name && row.name !== name ? [] : (new Map(row.figures).get(figure)?.value ?? []))))
@@ -47,7 +47,7 @@ export class LabGraphBuilder {
   graph = new Graph()
 
   /**
-   * What the reader can select, by card.
+   * The items that the reader can select, by card.
    * @type {Map<Node, Part[]>}
    */
   parts = new Map()
@@ -379,7 +379,7 @@ function discardedAt(queue, ledger) {
   return { count: Math.max(0, row - elsewhere), isPartial: elsewhere > 0 && publishers.length > 1 }
 }
 
-/** @param {{ edge: Edge, by: Instance }[]} readers of one backlog */
+/** @param {{ edge: Edge, by: Instance }[]} readers the readers of one backlog */
 function markBehind(readers) {
   const perMs = sum(readers.map(({ by }) => (by.state === 'running' ? 1 / by.paceMs : 0)))
   for (const { edge } of readers) {

@@ -35,7 +35,7 @@ const countOf = ({ figures }, figure) => figures.find(([name, { value }]) => nam
 
 /**
  * @param {Ledger} ledger
- * @param {unknown} [verdict] of a ledger that does not know enough for the usual one
+ * @param {unknown} [verdict] the verdict of a ledger that does not know enough for the usual one
  */
 export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
   const rows = (/** @type {'producers' | 'topics' | 'groups'} */ part, shown = ledger[part]) =>

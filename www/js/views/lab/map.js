@@ -1,4 +1,4 @@
-// A run of free play as the map of its services. A click on a card shows its details below, as in the picture.
+// Draws a Lab run outside any lesson as a graph of its services. A click on a card shows its details below.
 import { html } from 'lit'
 import { addTexts, number, t } from '../../i18n/index.js'
 import { stylesReady, useStyles } from '../../kit/styles.js'
@@ -23,7 +23,7 @@ class LabMap extends Part {
   #layouts = new Layouts()
 
   /**
-   * The ledger of the last drawing.
+   * The message counts (ledger) that were last rendered.
    * @type {unknown}
    */
   #ledger
@@ -32,7 +32,7 @@ class LabMap extends Part {
     super()
     /** @type {import('../../lab/session.js').Run | null} */
     this.run = null
-    /** The width, in rem. */
+    /** The width that is available for the map, in rem. */
     this.room = 80
   }
 
@@ -46,7 +46,10 @@ class LabMap extends Part {
     this.own(() => observer.disconnect())
   }
 
-  /** While playing, draws only for a new ledger, which is fetched less often than the scene and must agree with it. */
+  /**
+   * While playing, redraws only when the ledger changes. It is fetched less often than the scene, and the two must
+   * match.
+   */
   shouldUpdate() {
     return !this.session.isPlaying || !this.hasUpdated || this.run?.snapshot.ledger !== this.#ledger
   }
@@ -59,7 +62,7 @@ class LabMap extends Part {
     const all = [...graph.nodes.values()]
     const isLinked = (/** @type {Node} */ { ins, outs, kind }) => kind === 'service' || ins.length + outs.length > 0
     const nodes = all.filter(isLinked)
-    const spare = all.filter((node) => !isLinked(node))
+    const unconnected = all.filter((node) => !isLinked(node))
     const edges = [...graph.edges.values()]
 
     const isSelected = (/** @type {{ selection: Selection }} */ { selection }) =>
@@ -68,21 +71,22 @@ class LabMap extends Part {
     const pick = (/** @type {Node} */ node) =>
       this.#select(node === picked ? null : (parts.get(node)?.[0].selection ?? null))
     const context = { pick, picked: picked?.id ?? '', canBuild: false }
+
     const choices = (picked && parts.get(picked)) ?? []
     const losses = [...lost].map(([figure, count]) => `${t(`lab.figure.${figure}`)} ${number(count)}`)
     return html`<div class="map-canvas ${session.isPlaying ? '' : 'still'}">
       <p class="map-sentence" data-sentence>
-        ${outage(run.snapshot.scene) || finding(graph) || html`<span class="hint">${t('labSetup.map.help')}</span>`}
+        ${outageText(run.snapshot.scene) || finding(graph) || html`<span class="hint">${t('labSetup.map.help')}</span>`}
       </p>
       ${losses.length ? html`<p class="lab-map-lost" data-lost>${t('labSetup.map.lost', { figures: losses.join(', ') })}</p>` : ''}
       <div class="map-scroll">
         ${drawing(nodes, edges, this.#layouts.fit(nodes, edges, this.room, { linesOf }), context)}
       </div>
       ${
-        spare.length
+        unconnected.length
           ? html`<section class="map-spare">
               <h2>${t('map.spare')}</h2>
-              ${cards(spare, context)}
+              ${cards(unconnected, context)}
             </section>`
           : ''
       }
@@ -116,7 +120,7 @@ customElements.define('tabmq-lab-map', LabMap)
  * Says that brokers or the queue server are down, since the map does not draw them. Returns '' if none is.
  * @param {import('../../lab/types.js').Scene} scene
  */
-function outage({ brokers, queues }) {
+function outageText({ brokers, queues }) {
   if (queues?.state === 'killed' || queues?.state === 'frozen') return t(`labSetup.map.${queues.state}`)
   const down = brokers.filter(({ state }) => !['running', 'removed'].includes(state)).map(({ id }) => id)
   return down.length ? t('labSetup.map.down', { count: down.length, ids: down.join(', ') }) : ''

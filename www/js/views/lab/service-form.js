@@ -30,7 +30,7 @@ export function editClient(session, { at: _, ...command }, isNew) {
     const [client, ...more] = writer.clients(service)
     if (more.length) throw new Error(t('labSetup.onePlace'))
     if (!isNew && client.do === command.do) {
-      // What the user has not changed stays as it was, also if the form can't show it.
+      // Anything that the user has not changed stays as it was, also if the form can't show it.
       const [before] = new Writer(broker).clients(checkService(broker, draft))
       for (const field of Object.keys({ ...command, ...client }))
         if (isSame(before[field], client[field])) client[field] = command[field]

@@ -1,4 +1,4 @@
-// What the course's search can find: each lesson, term and preset, with its texts in all languages.
+// The entries of the course's search index: each lesson, term and preset, with its texts in all languages.
 import { OF_LESSONS, OF_PRESETS, OF_TERMS, TERMS_OF_BROKERS } from '../../i18n/glossary/keywords.js'
 import shownIn from '../../i18n/glossary/lessons.js'
 import { addTexts, loadCatalogues } from '../../i18n/index.js'

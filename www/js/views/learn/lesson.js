@@ -81,7 +81,7 @@ export class LessonView extends Part {
   #colours = new Map()
 
   /**
-   * What the texts were made from; the view is drawn in each frame.
+   * The inputs from which the texts were made; the view is drawn in each frame.
    * @type {unknown[]}
    */
   #textsOf = []

@@ -12,7 +12,7 @@ import './present.js'
  */
 
 const PANELS = ['story', 'messages', 'ledger']
-/** Between the menu and its button, in px. */
+/** The gap between the menu and its button, in px. */
 const GAP = 4
 
 /**

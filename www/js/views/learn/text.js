@@ -45,7 +45,7 @@ export class Texts {
 
   /**
    * @param {Lesson} lesson
-   * @param {import('../../lab/types.js').Script} script of the run that is shown
+   * @param {import('../../lab/types.js').Script} script the script of the run that is shown
    * @param {Map<string, string>} colours the classes that the picture of queues has given to its names
    */
   constructor({ version }, { commands }, colours) {

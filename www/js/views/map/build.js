@@ -1,4 +1,4 @@
-// What the user changes on the map: the connections, and the buttons of a service.
+// Handles the user's edits on the map: the connections, and the buttons of a service.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { confirm } from '../../kit/dialog.js'

@@ -18,7 +18,7 @@ import { countOf, linesOf, nameOf, perSecond } from './words.js'
  * @property {boolean} canBuild
  */
 
-/** With more lines than this, their dots stand still, because each step of the animation repaints the map. */
+/** With more lines than this, their dots are not animated, because each step of the animation repaints the map. */
 const MOVING_MAX = 16
 const DOTS_MAX = 4
 /** A backlog's gauge is half full at this many messages, or at this many seconds of traffic if that is more. */

@@ -1,4 +1,4 @@
-// What the map knows at one moment, in the same terms for every broker. It needs no browser.
+// The graph that the map shows at one moment, in the same terms for every broker. It needs no browser.
 import { deadLettersOf, isActive, retryQueueOf } from '../../services/model.js'
 
 /**

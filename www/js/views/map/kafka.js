@@ -36,7 +36,7 @@ export class KafkaGraphBuilder {
   vhost = ''
   /** @type {string[]} */
   vhosts = []
-  /** When the figures were taken, in ms. */
+  /** The time at which the figures were taken, in ms. */
   at = clusterTime()
   /** @type {import('../../state/sources.js').Silence | null} */
   silence = null

@@ -493,7 +493,7 @@ class SystemMap extends View {
     drag(press, canDrop, (from, to) => this.#connect(from, to))
   }
 
-  /** @param {string[]} ids of the two nodes; the second is '' for a new service */
+  /** @param {string[]} ids the ids of the two nodes; the second is '' for a new service */
   async #connect(...ids) {
     const [from, to] = ids.map((id) => this.#graph.nodes.get(id))
     const builder = this.#builder

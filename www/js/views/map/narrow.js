@@ -8,8 +8,8 @@
  * @typedef {object} Item
  * @property {Point} point dagre's own, so that a change moves it
  * @property {number} width with the gap to its neighbours
- * @property {string} [id] of a card
- * @property {Edge} [labelled] of a label
+ * @property {string} [id] the id of a card
+ * @property {Edge} [labelled] the edge of a label
  */
 
 /** In em: between two cards or labels, and the room of a line. */

@@ -62,30 +62,30 @@ export interface Node extends Marks {
   endsRoute?: boolean
   /** The current step leads away from it. */
   beginsStep?: boolean
-  /** Of a place: the number of messages that it has got, by any parts. Without it, its incoming edges count. */
+  /** The number of messages that a place has got, by any parts. Without it, its incoming edges count. */
   totals?: Map<string, number>
-  /** Of a queue, or of a topic's slowest reader. */
+  /** The backlog of a queue, or of a topic's slowest reader. */
   backlog?: Backlog
   /** The records of a Kafka topic or a stream. */
   stored?: number
   /** It is folded into several cards, so its messages are not those of any one. */
   isShared?: boolean
-  /** Of a place in which delayed messages wait. */
+  /** The delay of a place in which delayed messages wait. */
   delayMs?: number
-  /** Of such a place: no handler has used it since it was loaded or edited. */
+  /** True if no handler has used such a place since it was loaded or edited. */
   isUnused?: boolean
   /** The consumer groups of an app's service that has several. */
   groups?: string[]
-  /** Of an exchange or a stream. */
+  /** The type of an exchange or a stream. */
   type?: string
-  /** Of a service of the page. It has no status while another tab runs it. */
+  /** The service, if it is one of the page. It has no status while another tab runs it. */
   own?: Service
   status?: Status | undefined
-  /** Of another client: its open connections or its group's members, if they are known. */
+  /** The number of another client's open connections, or of its group's members, if they are known. */
   clients?: number
-  /** Of a service: its instances that get no partition. */
+  /** The number of a service's instances that get no partition. */
   idle?: number
-  /** Of a sender: the consumers of other cards have its client id, so it may be several services. */
+  /** True if the consumers of other cards have this sender's client id, so it may be several services. */
   isAmbiguous?: boolean
 }
 
@@ -129,7 +129,7 @@ export interface Hop {
   text: string
   traceparent: string
   attempt?: number
-  /** As its dead letter says. */
+  /** The number of failed attempts, according to the dead letter. */
   failedAttempts?: number
 }
 

@@ -16,7 +16,7 @@ export class MessageBrowser extends View {
   static properties = { side: { attribute: false }, sources: { state: true }, picked: { state: true } }
   #schemasVersion = schemas.version
 
-  /** @param {string[]} fields of a filter */
+  /** @param {string[]} fields the fields of a filter */
   constructor(fields) {
     super()
     /** @type {unknown} */

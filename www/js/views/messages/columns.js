@@ -16,7 +16,7 @@ const SAMPLE_ROWS = 12
 /**
  * The beginning of a value's text if it is a JSON object, and otherwise ''.
  * @param {Uint8Array | null} bytes
- * @param {number} [size] of the whole
+ * @param {number} [size] the size of the whole
  */
 export const jsonOf = (bytes, size = bytes?.length ?? 0) =>
   bytes && /^\s*\{/.test(loosely(bytes.subarray(0, 16)))
@@ -72,7 +72,7 @@ export class Columns {
     this.#host.requestUpdate()
   }
 
-  /** @param {string} label of the value's own column */
+  /** @param {string} label the label of the value's own column */
   head(label) {
     return html`<span>${this.shown.map((name) => cell(name.split('.').at(-1), name))}${label}</span>`
   }

@@ -18,7 +18,7 @@ const FORMATS = { jsonl: { name: 'JSON Lines', type: 'application/jsonl' }, csv:
  *
  * @typedef {object} Saving
  * @property {string} title
- * @property {string} name of the file, without its ending
+ * @property {string} name the name of the file, without its ending
  * @property {(format: Format, writer: Writer) => Promise<(file: { name: string, size: { bytes: number } }) => string>}
  *   write resolves with a function that says what was saved
  */

@@ -23,7 +23,7 @@ export class Search {
 
   /**
    * @param {{ requestUpdate: () => void }} host
-   * @param {string[]} fields of a filter
+   * @param {string[]} fields the fields of a filter
    * @param {(search: Entered) => void} changed
    */
   constructor(host, fields, changed) {

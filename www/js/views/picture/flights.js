@@ -64,7 +64,7 @@ const classOf = (/** @type {Flight} */ { kind, lane, isOwn }) =>
 const textOf = (/** @type {Flight} */ { kind, label = '' }) => (kind === 'ack' ? '✓' : label)
 
 /**
- * Draws flights where they are on a clock that may stand still.
+ * Draws flights where they are on a clock that may be paused.
  * @param {Element} picture
  * @param {HTMLElement} layer
  * @param {ActiveFlight[]} flights

@@ -1,4 +1,4 @@
-// What the picture calls things, and their colours.
+// The names of the things in the picture, and their colours.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 

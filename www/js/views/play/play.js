@@ -274,7 +274,7 @@ class Play extends View {
 
   /**
    * @param {number} from
-   * @param {number} count of partitions
+   * @param {number} count the number of partitions
    * @returns {import('../picture/picture.js').Parts}
    */
   #parts(from, count) {
@@ -498,7 +498,7 @@ class Play extends View {
 
   /**
    * @param {string} group
-   * @param {string} label of the button
+   * @param {string} label the label of the button
    */
   #addConsumer(group, label) {
     markDone('add')

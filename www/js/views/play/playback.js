@@ -361,7 +361,7 @@ export class Playback {
 
   /**
    * @param {Member} member
-   * @param {Map<number, number | null>} leaders of the partitions that are drawn
+   * @param {Map<number, number | null>} leaders the leaders of the partitions that are drawn
    */
   #deliver(member, leaders) {
     for (const arrival of this.#unplayedArrivals(member).reverse()) {

@@ -1,4 +1,5 @@
-// One topic of the open cluster as a `Scene` for the picture, as far as the playback has shown it.
+// Builds the `Scene` from which the picture, the diagram of one topic of the open cluster, is drawn. It has only the
+// records that the animation (`Playback`) has reached.
 import { app } from '../../app.js'
 import { host } from '../../host.js'
 import { t } from '../../i18n/index.js'
@@ -16,18 +17,18 @@ import { messagesTo } from './messages.js'
  * @typedef {import('./playback.js').Playback} Playback
  */
 
-/** More than any topic has partitions, so that `recordId` can pack an offset and a partition into one number. */
+/** Larger than any partition count, so that `recordId` can pack an offset and a partition into one number. */
 const STRIDE = 100_000
-/** A rebalance takes only a few ms, so the picture hides the group's lines for this long, in ms, to show it. */
+/** How long a group's assignment lines are hidden, in ms. A real rebalance is too short to see. */
 export const REBALANCE_MS = 700
-/** The most lost records that are drawn in a lane. */
+/** The most lost records that are drawn in a lane, which is the row of one replica of a partition. */
 const LOST_MAX = 3
 /** The most producers of other programs that are drawn. */
 const FOREIGN_MAX = 3
 /** The most groups without consumers whose lag is drawn. */
 const ABSENT_GROUPS_MAX = 3
 /** The lag from which a running group counts as behind. One that keeps up may still lag by a record or two. */
-const BEHIND_FROM = 3
+const BEHIND_LAG_MIN = 3
 
 /**
  * The id of a record in the picture.
@@ -46,14 +47,14 @@ export const OWN = clientId({ name: 'page' })
 /**
  * @param {Playback} playback
  * @param {[number, PartitionState][]} shown partitions with their numbers
- * @param {number} room records in a lane
+ * @param {number} recordsPerLane
  * @returns {import('../../lab/types.js').Scene}
  */
-export function sceneOf(playback, shown, room) {
+export function sceneOf(playback, shown, recordsPerLane) {
   const { store } = app
   const { voters, controller } = store.sources.quorum()
   const clients = [
-    ...ownClients(playback),
+    ...pageClients(playback),
     ...foreignProducers(playback.topic),
     ...foreignClients(playback.topic, shown),
   ]
@@ -75,7 +76,7 @@ export function sceneOf(playback, shown, room) {
       const [from, to] = ends.split('>').map(Number)
       return { from, to, cut, held: false, delayMs, lossPercent: lossRatio * 100 }
     }),
-    partitions: shown.map(([index, state]) => partitionOf(playback, index, state, room, progress)),
+    partitions: shown.map(([index, state]) => partitionOf(playback, index, state, recordsPerLane, progress)),
     clients,
     lags: Object.fromEntries(progress),
   }
@@ -95,20 +96,22 @@ function drawnProgress(playback, group) {
 
   // Commits trail reads even in a group that keeps up, so count what the page's own consumers have not received.
   const waiting = isOwn ? playback.countUnreceived(group, progress.positions) : lag
-  return { ...progress, isOwn, isBehind: waiting >= BEHIND_FROM }
+  return { ...progress, isOwn, isBehind: waiting >= BEHIND_LAG_MIN }
 }
 
 /**
  * @param {Playback} playback
  * @param {number} partition
  * @param {PartitionState} partitionState
- * @param {number} room
+ * @param {number} recordsPerLane
  * @param {Map<string, ReturnType<typeof drawnProgress>>} groups
  * @returns {import('../../lab/types.js').Partition}
  */
-function partitionOf(playback, partition, partitionState, room, groups) {
+function partitionOf(playback, partition, partitionState, recordsPerLane, groups) {
   const { topic, lanes } = playback
+  // `leader` leaves out a broker that is down, whereas `ledBy` is the leader that the controller last reported.
   const { leader, ledBy, leaderEpoch, isr, elr, progress } = partitionState
+  // `stored` and `copied` are the end offsets that the lanes of the leader and of the followers show.
   const { stored, copied, tail } = /** @type {import('./playback.js').Lane} */ (lanes.get(partition))
   const highWatermark = Math.min(endOf(partitionState), copied)
   const userMessages = messagesTo(topic).filter((message) => message.partition === partition && message.offset < stored)
@@ -116,7 +119,7 @@ function partitionOf(playback, partition, partitionState, room, groups) {
   const lastBefore = (/** @type {number} */ end) =>
     userMessages.findLast(({ offset }) => logStart <= offset && offset < end)
   // The user's last message that has scrolled out of the lane stays pinned in its first position.
-  const first = Math.max(0, stored - room) + (lastBefore(stored - room) ? 1 : 0)
+  const first = Math.max(0, stored - recordsPerLane) + (lastBefore(stored - recordsPerLane) ? 1 : 0)
   const pinned = lastBefore(first)
 
   const readers = [...groups].flatMap(([group, { positions, isOwn }]) => {
@@ -138,12 +141,12 @@ function partitionOf(playback, partition, partitionState, room, groups) {
     if (marker) return { offset, state: marker }
     const position = { topic, partition, offset }
     const decodedKey = recordLabel(position, key, 'key')
-    const awaited = readers.filter(({ readTo }) => offset >= readTo)
+    const unreadBy = readers.filter(({ readTo }) => offset >= readTo)
     return {
       ...{ offset, state, record: recordId(partition, offset), isOwn: !!message },
       label: recordLabel(position, label) ?? message?.label,
       key: decodedKey === key ? (integer ?? key) : decodedKey,
-      awaitedBy: readers.length ? awaited : undefined,
+      awaitedBy: readers.length ? unreadBy : undefined,
     }
   }
 
@@ -220,12 +223,13 @@ function defaultClient(topic, name, group) {
 }
 
 /**
- * The partitions that a member is seen to read.
+ * The partitions that are drawn as assigned to a member.
  * @param {import('./messages.js').Member} member
  * @param {string} topic
  */
 export function partitionsOf({ state, assignment, joinedAt }, topic) {
-  // A consumer that shows the demo's first message must also show its partition.
+  // Skip the delay for a member that joined before the demo's first message, or it would be drawn receiving that
+  // message without a partition.
   const isJoinShown = Date.now() - joinedAt >= REBALANCE_MS || joinedAt <= app.demo.firstShownAt
   return (state === 'running' && isJoinShown && assignment[topic]) || []
 }
@@ -234,7 +238,7 @@ export function partitionsOf({ state, assignment, joinedAt }, topic) {
  * @param {Playback} playback
  * @returns {Client[]}
  */
-function ownClients(playback) {
+function pageClients(playback) {
   const { topic } = playback
   return clientsOf(topic).map(({ name, group, state, instance, member }) => {
     const { isSlow, service, failure, figures } = instance
@@ -254,8 +258,8 @@ function ownClients(playback) {
     }
 
     const { sent = 0, acked = 0, failed = 0 } = app.ledger?.accounts(topic).get(name) ?? {}
-    const books = app.ledger?.books(topic) ?? []
-    const lost = books.reduce((sum, { producers }) => sum + (producers.get(name)?.lost.count ?? 0), 0)
+    const partitionAudits = app.ledger?.books(topic) ?? []
+    const lost = partitionAudits.reduce((sum, { producers }) => sum + (producers.get(name)?.lost.count ?? 0), 0)
     const fates = { acked: acked - lost, ...(lost && { lost }), ...(failed && { failed }) }
     const hindrance = (state === 'running' && figures?.waiting?.error) || null
     return { ...client, done: sent, acks: service.options.acks, hindrance, fates }
@@ -263,7 +267,7 @@ function ownClients(playback) {
 }
 
 /**
- * The clients of programs and of other tabs that have written the most, as the brokers report it.
+ * The busiest producers outside this page, in programs or in other tabs, according to the brokers.
  * @param {string} topic
  * @returns {Client[]}
  */
@@ -274,10 +278,11 @@ export function foreignProducers(topic) {
     ...clientsOf(topic).map(({ name }) => name),
   ])
   /** @type {Map<string, number>} */
-  const sums = new Map()
+  const recordsByClient = new Map()
   for (const { clientId, records, ...one } of producers())
-    if (one.topic === topic && !pageClientIds.has(clientId)) sums.set(clientId, (sums.get(clientId) ?? 0) + records)
-  return [...sums]
+    if (one.topic === topic && !pageClientIds.has(clientId))
+      recordsByClient.set(clientId, (recordsByClient.get(clientId) ?? 0) + records)
+  return [...recordsByClient]
     .sort((a, b) => b[1] - a[1])
     .slice(0, FOREIGN_MAX)
     .sort()
@@ -291,7 +296,7 @@ export function foreignProducers(topic) {
 }
 
 /**
- * Members that run elsewhere.
+ * The group members that read this topic from outside this page.
  * @param {string} topic
  * @param {[number, PartitionState][]} shown
  * @returns {Client[]}
@@ -301,6 +306,7 @@ export function foreignClients(topic, shown) {
   return [...app.store.model.groups].flatMap(([group, { kind, members, committed, shared }]) => {
     const names = [...new Set(members.map((member) => member.clientId))]
     const others = names.filter((name) => !pageClientIds.has(clientId({ name, group })))
+    // `coordinator` returns the coordinator's silence, if any. While it is silent, the members may be out of date.
     if (!others.length || app.store.sources.coordinator(group)) return []
 
     // A partition belongs to the member that fetched it last. Members of a share group share all partitions.

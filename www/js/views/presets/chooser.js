@@ -39,7 +39,7 @@ const hintOf = (preset) => t(`preset.${groupOf(preset)}.${preset.id}`)
  * Resolves when the chosen preset has been set up, or with nothing if the user closes the dialog. A system opens
  * the map by itself, and also resolves with nothing.
  * @param {Scenario['broker']} broker
- * @param {string} [id] of a preset to choose right away
+ * @param {string} [id] the id of a preset to choose right away
  * @returns {Promise<import('./menu.js').AppliedPreset | undefined>}
  */
 export async function choosePreset(broker, id) {

@@ -1,4 +1,4 @@
-// What the views of queues share: their addresses, and what they show instead of an answer of the queue server.
+// Shared parts of the views of queues: their addresses, and what they show instead of an answer of the queue server.
 import { html } from 'lit'
 import { host } from '../../host.js'
 import { explain, t } from '../../i18n/index.js'

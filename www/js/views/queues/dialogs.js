@@ -126,7 +126,7 @@ const bindingRule = (scene) => (text, values) => {
 /**
  * @param {Scene} scene
  * @param {string} exchange
- * @param {string} key as it was typed
+ * @param {string} key the key, as it was typed
  * @returns {import('../../queues/types.js').TemporaryBinding}
  */
 export function bindingOf(scene, exchange, key) {
@@ -298,7 +298,7 @@ export function addBinding(vhost, scene, targets, { source, to }) {
 /**
  * @param {string} vhost
  * @param {Binding} binding
- * @param {string} [owner] as in `Target`
+ * @param {string} [owner] the owner, as in `Target`
  */
 export async function unbind(vhost, binding, owner) {
   const { source, destination, destination_type, routing_key } = binding

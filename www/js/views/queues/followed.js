@@ -12,7 +12,7 @@ import { consumerName } from '../picture/queues/names.js'
  * @property {'held' | 'received' | 'acked' | 'sent' | 'dropped' | 'pending' | 'waits'} kind `received`: without a need
  *   to ack
  * @property {string} queue
- * @property {string} [name] of the consumer
+ * @property {string} [name] the name of the consumer
  * @property {boolean} [isAgain] it was delivered before
  * @property {boolean} [isDeleted] the server has taken it out of the queue
  * @property {string} [reason] why it was dropped

@@ -28,7 +28,7 @@ export const isForeignToActiveMq = ({ name, type, exclusive }) =>
   !name.includes('://') && (name.startsWith('amq.') || type !== 'classic' || Boolean(exclusive))
 
 /**
- * @param {number} count of the foreign entries
+ * @param {number} count the number of foreign entries
  * @param {{ showsForeign: boolean }} view
  */
 export const foreignSwitch = (count, view) =>

@@ -78,7 +78,7 @@ export class Inspector extends View {
 
   /**
    * @abstract
-   * @param {string} _address of the entry in the management API
+   * @param {string} _address the address of the entry in the management API
    * @param {Row} _entry
    * @returns {Promise<Details | undefined>}
    */

@@ -52,7 +52,8 @@ export const SHARED = {
 
   /**
    * @param {Form} form
-   * @param {[replyTo: string, correlationId: string]} names as the broker's clients call them
+   * @param {[replyTo: string, correlationId: string]} names the names of the two fields, as the broker's clients call
+   *   them
    */
   fields(form, [replyTo, correlationId]) {
     const { awaitsReply } = form.values

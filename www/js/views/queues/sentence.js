@@ -336,7 +336,7 @@ export class Sentence {
     return rich(!isDead ? 'queues.say.due' : exchange ? 'queues.say.forwarded' : 'queues.say.dead', params)
   }
 
-  /** @param {Consumer | undefined} consumer as it is now */
+  /** @param {Consumer | undefined} consumer the consumer, as it is now */
   ofStart(consumer) {
     if (!consumer) return ''
     const { state, prefetch: count, no_ack, active } = consumer
@@ -350,7 +350,7 @@ export class Sentence {
 
   /**
    * @param {Consumer} consumer
-   * @param {Scene['queues'][0] | undefined} queue as it was before the kill, like the consumer
+   * @param {Scene['queues'][0] | undefined} queue the queue, as it was before the kill, like the consumer
    * @param {Record<string, unknown> | undefined} held the names for a sentence about its oldest message
    * @returns {unknown[]}
    */
@@ -406,7 +406,7 @@ export class Sentence {
     return [rich('queues.say.acked', params), rest && ' ', rest]
   }
 
-  /** @param {QueueOutcome[]} outcomes of one kind */
+  /** @param {QueueOutcome[]} outcomes the outcomes of one kind */
   #describeCopies(outcomes) {
     const [{ kind, reason }] = outcomes
     const queues = this.names(outcomes.map(({ queue }) => queue))
@@ -434,8 +434,8 @@ export class Sentence {
   }
 
   /**
-   * @param {string} name of the queue
-   * @param {number} _id of the message
+   * @param {string} name the name of the queue
+   * @param {number} _id the id of the message
    */
   whyItWaits(name, _id) {
     const queue = this.queueName(name)

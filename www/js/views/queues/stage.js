@@ -1,5 +1,5 @@
-// What the Play views of RabbitMQ and ActiveMQ share: the picture with its selection, the subscription to the server's
-// trace, and the sentence below the picture.
+// Shared parts of the Play views of RabbitMQ and ActiveMQ: the picture with its selection, the subscription to the
+// server's trace, and the sentence below the picture.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { addTexts, t } from '../../i18n/index.js'
@@ -381,7 +381,7 @@ export class Stage extends View {
 
   /**
    * Moves the focus away from a card that is about to go.
-   * @param {string} action of a button that stays
+   * @param {string} action the action of a button that stays
    */
   focusOn(action) {
     const button = /** @type {HTMLElement | null} */ (this.querySelector(`[data-do=${action}]:enabled`))

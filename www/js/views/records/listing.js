@@ -64,7 +64,7 @@ export class Listing {
 
   /**
    * @param {import('./merge.js').Log<R>} log
-   * @param {Range[]} ranges of all partitions, empty ones too
+   * @param {Range[]} ranges the ranges of all partitions, empty ones too
    * @param {{ newestFirst: boolean, keep: (row: R) => T | Promise<T>, viewer: Viewer, blockRecords?: number }} options
    */
   constructor(log, ranges, { newestFirst, keep, viewer, blockRecords = BLOCK_RECORDS }) {
@@ -128,7 +128,7 @@ export class Listing {
 
   /**
    * Lists new records, and drops deleted ones.
-   * @param {Range[]} ranges the same partitions, with the same or later offsets
+   * @param {Range[]} ranges the ranges of the same partitions, with the same or later offsets
    */
   update(ranges) {
     this.#target = ranges

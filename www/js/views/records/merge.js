@@ -186,7 +186,7 @@ export class Merger {
    * Reads ranges if they are small, else splits them. Both results are oldest first.
    * @template T
    * @param {Range[]} ranges
-   * @param {number} rank of the wanted offset, from the oldest
+   * @param {number} rank the rank of the wanted offset, from the oldest
    * @param {(row: R) => T | null | Promise<T | null>} keep what to keep of a record; null: nothing
    * @param {(offsets: number) => void} [progress]
    * @returns {Promise<{ parts: Range[][] } | { kept: T[], looked: number }>} `looked` counts the records that were read

@@ -12,7 +12,7 @@ import { markerOf } from './control.js'
 /**
  * A key and a value as a list shows them.
  * @param {Pick<import('./reader.js').Row, 'key' | 'value' | 'headers'>} row
- * @param {(import('../schemas/previews.js').Preview | undefined)[]} previews of both
+ * @param {(import('../schemas/previews.js').Preview | undefined)[]} previews the previews of both
  */
 export function textsOf(row, [key, value]) {
   const shown = value?.bytes ? value : row.value && inflatedStart(row.value, compressionOf(row))
@@ -51,13 +51,13 @@ export const columns = (fields) =>
     ><span>${t('record.key')}</span>${fields.head(t('record.value'))}
   </div>`
 
-/** @param {'commit' | 'abort' | 'open' | null} outcome of a record's transaction */
+/** @param {'commit' | 'abort' | 'open' | null} outcome the outcome of a record's transaction */
 export const transactionTag = (outcome) =>
   html`<b class="tag ${outcome === 'abort' ? 'warn' : ''}">${outcome ? t(`records.tx.${outcome}`) : 'tx'}</b> `
 
 /**
  * @param {RecordSummary} row
- * @param {'commit' | 'abort' | 'open' | null} outcome of the record's transaction
+ * @param {'commit' | 'abort' | 'open' | null} outcome the outcome of the record's transaction
  * @param {import('../messages/columns.js').Columns} fields
  */
 export function line(

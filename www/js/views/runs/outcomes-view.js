@@ -10,10 +10,10 @@ const SHOWN_MAX = 6
 const TEXT_CHARS = 120
 
 /**
- * JSON has no spaces, so it may wrap after a comma.
+ * Shows a text as code. Compact JSON has no spaces to wrap at, so a line may break after each comma.
  * @param {string} text
  */
-function code(text) {
+function codeView(text) {
   const parts = (clipped(text, TEXT_CHARS) || '""').split(/(?<=,)/)
   return html`<code><bdi>${parts.map((part) => html`${part}<wbr />`)}</bdi></code>`
 }
@@ -21,7 +21,7 @@ function code(text) {
 /** @param {Run[]} runs */
 const hasAllBaselines = (runs) => runs.filter((run) => run.isBaseline).length === Object.keys(BROKER_NAMES).length
 
-/** @param {Run[]} runs all with the crash, or all without */
+/** @param {Run[]} runs either all baseline runs, or all runs with the injected crash */
 function labelOf(runs) {
   const brokers = runs.map(({ broker }) => BROKER_NAMES[broker]).join(', ')
   if (!runs[0].isBaseline) return brokers
@@ -29,8 +29,8 @@ function labelOf(runs) {
 }
 
 /**
- * The rows of one example. The runs without the crash get rows of their own, below the others. A broker that agrees
- * with all of them gets no row, because a row would make it look safe.
+ * The rows of one example. The baseline runs, which have no crash, get rows of their own below the others. A run with
+ * the crash gets no row if it matches every baseline: the match may be luck, but a row would make its broker look safe.
  * @param {Example['values']} values
  */
 const rowsOf = (values) =>
@@ -42,9 +42,9 @@ const rowsOf = (values) =>
     )
     .filter(({ runs }) => runs.length)
 
-/** @param {Example['values'][number]['value']} value */
-function valueOf(value) {
-  if (typeof value === 'string') return code(value)
+/** @param {Example['values'][number]['value']} value a text, null for a missing key, or a count of sent messages */
+function valueView(value) {
+  if (typeof value === 'string') return codeView(value)
   if (value === null) return t('runs.outcome.noKey')
   return value ? t('runs.outcome.sent', { count: value }) : t('runs.outcome.notSent')
 }
@@ -61,12 +61,12 @@ function differenceView({ service, output, count, examples }) {
     ${examples.map(
       ({ key, values }) =>
         html`<div class="runs-example ${output === null ? '' : 'sent'}">
-          ${code(key)}
+          ${codeView(key)}
           <dl>
             ${rowsOf(values).map(
               ({ value, runs }) =>
                 html`<dt>${labelOf(runs)}</dt>
-                  <dd>${valueOf(value)}</dd>`,
+                  <dd>${valueView(value)}</dd>`,
             )}
           </dl>
         </div>`,

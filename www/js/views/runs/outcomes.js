@@ -118,7 +118,7 @@ function spreadOf({ values }) {
 
 /**
  * The differences between the runs. Those of outputs come first, as they tell a reader more than a handler's state.
- * @param {string[]} names of the services
+ * @param {string[]} names the names of the services
  * @param {Run[]} runs
  * @returns {Difference[]}
  */

@@ -55,7 +55,7 @@ export class Encoder {
   toPlain = (text) => text
 
   /**
-   * @param {string} name of the field
+   * @param {string} name the name of the field
    * @param {import('./decode.js').Stored} stored
    * @param {import('./decode.js').Decoded} [decoded]
    */

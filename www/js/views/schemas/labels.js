@@ -72,7 +72,7 @@ export async function prepareLabel(place, label, part, record) {
 
 /**
  * @param {string} vhost
- * @param {string} name of the queue
+ * @param {string} name the name of the queue
  * @param {{ id: number, text: string | null }} message
  */
 export function queuedLabel(vhost, name, { id, text }) {

@@ -37,7 +37,7 @@ const VIEWS = {
 /** @type {ReturnType<typeof openDialog> | undefined} */
 let dialog
 
-/** @param {string} text of a link */
+/** @param {string} text the text of a link */
 const read = (text) =>
   text === SETUP_FILE.text ? parseFile(sessionStorage.getItem(SETUP_FILE.key) ?? '') : decode(text)
 
@@ -78,7 +78,7 @@ export function chooseCluster() {
 
 /**
  * Builds the scenario if the open cluster was made for it, or else goes to a new cluster.
- * @param {string} text of the link
+ * @param {string} text the text of the link
  */
 export function offer(text) {
   dialog?.close()

@@ -7,7 +7,7 @@ import { lasting } from '../last-known.js'
 /**
  * @param {string} topic
  * @param {number} index
- * @param {import('../../../sdk/model.js').Replica} replica of the leader
+ * @param {import('../../../sdk/model.js').Replica} replica the leader's replica
  */
 export function hidden(topic, index, replica) {
   const offsets = hiddenIn(replica)

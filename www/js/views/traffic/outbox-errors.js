@@ -19,7 +19,7 @@ export class OutboxErrors {
     this.#channel.postMessage('ask')
   }
 
-  /** @param {{ id: string }[]} members of a group */
+  /** @param {{ id: string }[]} members the members of a group */
   of(members) {
     return members.map(({ id }) => this.#messages.get(id)).find(Boolean)
   }

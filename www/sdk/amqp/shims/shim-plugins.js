@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 
 /**
  * @param {object} library
- * @param {string} library.name of the plugins
+ * @param {string} library.name the name of the plugins
  * @param {RegExp} library.files matches the library's files; esbuild reads it as a Go pattern
  * @param {URL} library.shimsUrl the module that exports `modules` and `globals`
  * @param {string[]} library.modules the keys of `modules`

@@ -22,7 +22,7 @@ export async function askUntil(ask, pauseMs) {
 }
 
 /**
- * As `askUntil`, for all brokers that the cluster lists. The answer of a failed call is null. If an ACL forbids
+ * Like `askUntil`, for all brokers that the cluster lists. The answer of a failed call is null. If an ACL forbids
  * the question, waiting would not help, and this resolves with false at once.
  * @template T
  * @param {Admin} admin

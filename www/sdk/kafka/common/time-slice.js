@@ -5,11 +5,11 @@
 // timers of a hidden tab, and tests replace them.
 import { nextTask } from '../../platform/index.js'
 
-/** How long handlers may be started without a break, in ms. */
+/** How long handlers may be started without yielding to the event loop, in ms. */
 const SLICE_MS = 12
 
 /**
- * When the current slice began; null between slices.
+ * The time at which the current slice began; null between slices.
  * @type {number | null}
  */
 let began = null
@@ -21,7 +21,8 @@ let began = null
 const waiting = []
 
 /**
- * Call it before each step of long work. It returns a promise to await if the thread needs a break first.
+ * Call it before each step of long work. It returns a promise to await if the work should first yield to the event
+ * loop.
  * @param {number} [now] by `performance.now()`, if the caller has just read it
  * @returns {Promise<void> | null}
  */

@@ -1,10 +1,10 @@
-// The delivery loop of one run. It polls the Rust consumer, and passes the records to eachMessage, eachBatch or a
-// `for await` loop.
+// The delivery loop of one run of a consumer, such as a call of `consumer.run()`. It polls the Rust consumer, and
+// passes the records to eachMessage, eachBatch or a `for await` loop.
 //
-// - A commit never passes a record that the program has not finished. Such records are delivered again, to this member
-//   or another.
+// - The committed offset never moves beyond a record that the program has not finished. Such records are delivered
+//   again, to this member or another.
 // - Partitions take turns (turn.js). The Rust consumer chooses the next one, and keeps the records that are given back.
-// - The thread gets a break between handlers (common/time-slice.js).
+// - The loop yields to the event loop between handlers (common/time-slice.js).
 import { KafkaJSProtocolError } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 import { breakIfDue } from '../common/index.js'
@@ -17,7 +17,7 @@ import { Turn } from './turn.js'
 
 /** How long one poll waits for records, in ms. */
 const POLL_MS = 1000
-/** The most batches of one poll. They are decoded without a break. */
+/** The most batches of one poll. They are decoded without yielding to the event loop. */
 const POLL_BATCHES_MAX = 4
 /** How long the program's `decode` may work for one call of eachBatch, in ms. */
 const DECODE_MS = 50
@@ -43,8 +43,7 @@ export class Delivery {
   }
 
   /**
-   * After a crash, the retry pause that the failed partition must still wait, if the other partitions need not wait
-   * too.
+   * The remaining backoff of the partition that caused a crash. It is set only if the other partitions may go on.
    */
   get owedPause() {
     return this.#retries.owedPause
@@ -223,7 +222,7 @@ export class Delivery {
 
       await this.#callEachBatch(batch, eachBatch)
       if (!turn.hasProgress && !turn.isOver) this.#run.warnings.resolvedNothing(batch)
-      // What the program has not resolved is read again.
+      // Records that the program has not resolved are read again.
       if (batch.next <= batch.last) return
       turn.tick()
     }
@@ -301,6 +300,7 @@ export class Delivery {
         const pause = breakIfDue()
         if (pause) await pause
 
+        // Report the finished records to the Rust consumer at once.
         batch.tell(true)
         if (batch.isRevoked) throw rebalancing()
       },

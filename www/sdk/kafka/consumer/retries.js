@@ -31,7 +31,7 @@ const DEAD_LETTER_PAUSE_MS = 1000
  * A retry pause that a partition must still wait after the consumer has restarted.
  * @typedef {Object} OwedPause
  * @property {string} place
- * @property {number} offset of the failed record
+ * @property {number} offset the offset of the failed record
  * @property {number} ms
  */
 

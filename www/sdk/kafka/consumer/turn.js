@@ -70,7 +70,7 @@ export class Turn {
 
   /**
    * Call it before each call of the handler, and check `isOver` after it.
-   * @returns {Promise<void> | null} a promise to await if the thread needs a break first
+   * @returns {Promise<void> | null} a promise to await if the work should first yield to the event loop
    */
   breakIfDue() {
     return this.isOver ? null : breakIfDue(this.#now)

@@ -29,7 +29,7 @@ export class DelayWarning {
 
   /**
    * Watches until no record waits.
-   * @param {import('../common/logger.js').Logger} log of the producer that sends
+   * @param {import('../common/logger.js').Logger} log the logger of the producer that sends
    */
   watch(log) {
     this.#log = log

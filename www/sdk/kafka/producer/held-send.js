@@ -7,7 +7,7 @@ import { asBytes, tagOf, typed } from '../../base/index.js'
 
 /** Collects the results of a send's slices, and settles the send's promise when it has them all. */
 export class HeldSend {
-  /** When the program called `send`, by `performance.now()`. */
+  /** The time at which the program called `send`, by `performance.now()`. */
   calledAt = performance.now()
 
   /**
@@ -60,7 +60,7 @@ export class HeldSend {
   /**
    * @param {Slice} slice
    * @param {unknown} failure
-   * @param {SendOutcome[]} [outcomes] of the slice's records
+   * @param {SendOutcome[]} [outcomes] the outcomes of the slice's records
    */
   fail(slice, failure, outcomes = Array(slice.count).fill('failed')) {
     this.#error ??= typed(failure)
@@ -84,7 +84,7 @@ export class HeldSend {
 
 /**
  * The first result for each partition, sorted as those of a single slice are.
- * @param {RecordMetadata[][]} results of each slice
+ * @param {RecordMetadata[][]} results the results of each slice
  */
 function merged(results) {
   if (results.length === 1) return results[0]

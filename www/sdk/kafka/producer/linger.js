@@ -2,7 +2,7 @@
 
 let hasLinger = false
 
-/** @param {number} lingerMs of a producer that begins to send */
+/** @param {number} lingerMs the linger time of a producer that begins to send */
 export function noteLinger(lingerMs) {
   hasLinger ||= lingerMs > 0
 }

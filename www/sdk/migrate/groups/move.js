@@ -444,7 +444,7 @@ async function commitsOf(admin, groupId, kind) {
 
 /**
  * @param {Admin} admin
- * @param {string} groupId of a progress group
+ * @param {string} groupId the id of a progress group
  * @param {Kind | undefined} kind
  */
 async function progressIn(admin, groupId, kind) {

@@ -62,7 +62,7 @@ export class JournalReader {
   #index = new JournalIndex(0)
 
   /**
-   * When the last read began. The index has all records that existed then.
+   * The time at which the last read began. The index has all records that existed then.
    * @type {number | undefined}
    */
   #readAt

@@ -51,7 +51,7 @@ export class FolderDamage {
   #fail
 
   /**
-   * @param {string} path of the folder
+   * @param {string} path the path of the folder
    * @param {string[]} warnings the list to which warnings about the damage are added
    * @param {boolean} allowsHoles
    */

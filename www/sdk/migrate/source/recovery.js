@@ -185,7 +185,7 @@ export class Recovery {
   }
 }
 
-/** @param {string[]} ids of the transactions */
+/** @param {string[]} ids the ids of the transactions */
 function abortedWarning(ids) {
   const names =
     ids

@@ -49,7 +49,7 @@ const OTHER_SCHEMAS =
  * @property {import('../step.js').Source} source
  * @property {import('./target.js').TargetTopics} target
  * @property {RecordCopier} copier
- * @property {import('../../kafka/batches.js').BatchReader} reader of the source
+ * @property {import('../../kafka/batches.js').BatchReader} reader the reader of the source
  * @property {boolean} canReadProgress
  * @property {boolean} allowLoss
  * @property {AbortSignal} signal

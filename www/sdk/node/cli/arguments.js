@@ -81,7 +81,7 @@ export function queuePortsOf(values, hasStomp) {
 export const flagOf = (option = 'port') => `--${option.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`)}`
 
 /**
- * As `parseArgs`, but with a short sentence for a wrong argument.
+ * Like `parseArgs`, but with a short sentence for a wrong argument.
  * @template {import('node:util').ParseArgsConfig} Config
  * @param {Config} config
  * @param {typeof wrong} [fail]

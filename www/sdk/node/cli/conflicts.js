@@ -9,8 +9,8 @@ const warn = (sentence) => console.warn(`tabmq: ${printable(sentence)}`)
 /**
  * @param {{ port?: string, listener?: string[], advertise?: string[], 'data-dir'?: string, 'config-file'?: string[] }}
  *   flags
- * @param {[name: string, value: string | null][]} configs of `--unset-config` and `--config`
- * @param {string[] | undefined} addresses of the brokers, if their ports are open
+ * @param {[name: string, value: string | null][]} configs the configs of `--unset-config` and `--config`
+ * @param {string[] | undefined} addresses the addresses of the brokers, if their ports are open
  */
 export function warnOfConflicts({ port, listener, advertise, ...flags }, configs, addresses) {
   /** @type {Map<string, string | null>} */

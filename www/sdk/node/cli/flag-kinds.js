@@ -1,4 +1,4 @@
-// What the tables of flags are made of.
+// The kinds of flag from which the tables of flags are built.
 
 /**
  * A flag without a value.

@@ -15,7 +15,7 @@ Or without kcat, in the folder where you installed tabmq:
 /**
  * The commands to try on the first listener, if they would work.
  * @param {import('../../index.js').Addresses | undefined} addresses
- * @param {Record<string, unknown>} config of the brokers
+ * @param {Record<string, unknown>} config the configs of the brokers
  * @param {import('../../index.js').TopicSpec[]} topics that exist from the start
  */
 export function kafkaHint(addresses, config, topics) {

@@ -7,7 +7,8 @@ import { refuse } from './arguments.js'
  * The option `sasl` for `--user` and `--mechanism`, or undefined without them.
  * @param {string | undefined} user NAME:PASSWORD, or NAME with the password in the environment
  * @param {string | undefined} mechanism
- * @param {string} [prefix] of the flags: with `journal-`, they are `--journal-user` and TABMQ_JOURNAL_PASSWORD
+ * @param {string} [prefix] the prefix of the flags: with `journal-`, they are `--journal-user` and
+ *   TABMQ_JOURNAL_PASSWORD
  */
 export function saslOf(user, mechanism, prefix = '') {
   if (user === undefined)
@@ -29,7 +30,7 @@ export function saslOf(user, mechanism, prefix = '') {
 /**
  * Why `connectKafka` has failed, with advice that names a command's flags instead of that function's options.
  * @param {Error} error
- * @param {string} prefix of the flags
+ * @param {string} prefix the prefix of the flags
  * @param {string} [trust] how to trust a private CA
  */
 export function connectionFailure({ message }, prefix, trust = `add --${prefix}ca`) {

@@ -105,7 +105,7 @@ function brokersOf(text) {
 /**
  * @param {string[]} brokers
  * @param {Values} values
- * @param {'' | 'source-'} prefix of the flags
+ * @param {'' | 'source-'} prefix the prefix of the flags
  */
 function connectionOf(brokers, values, prefix) {
   const ca = certificateOf(values[`${prefix}ca`], `--${prefix}ca`)

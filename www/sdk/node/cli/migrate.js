@@ -106,7 +106,7 @@ class Command {
   /**
    * @param {NonNullable<Flags['kafka']>} connection
    * @param {string} argument that has the address
-   * @param {string} prefix of its flags
+   * @param {string} prefix the prefix of its flags
    */
   async #connect(connection, argument, prefix) {
     const kafka = await connectKafka({

@@ -142,7 +142,8 @@ class Pipes {
   /**
    * @param {AllowedAddresses} allowed
    * @param {{ servers: string[], tls: boolean }} cluster
-   * @param {import('../../sasl/credentials.js').Credentials | undefined} credentials of the command's login
+   * @param {import('../../sasl/credentials.js').Credentials | undefined} credentials the credentials of the command's
+   *   login
    */
   constructor(allowed, cluster, credentials) {
     this.#credentials = credentials
@@ -150,7 +151,7 @@ class Pipes {
     this.#cluster = cluster
   }
 
-  /** @param {import('ws').WebSocket} socket of a page */
+  /** @param {import('ws').WebSocket} socket the socket of a page */
   serve(socket) {
     let lastId = 0
     const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
@@ -177,7 +178,7 @@ class Pipes {
    * Connects a page's client to a broker.
    * @param {import('../../net/tunnel.js').TunnelConnection} line
    * @param {{ host: string, port: number, hasLogin?: boolean }} wanted hasLogin: the page logs in by itself
-   * @param {(reason: string | null, isLoginRefused?: true) => void} reportToPage as in `Route`
+   * @param {(reason: string | null, isLoginRefused?: true) => void} reportToPage a callback, as in `Route`
    */
   async #connect(line, { host, port, hasLogin }, reportToPage) {
     const address = addressOf(host, port)

@@ -77,7 +77,7 @@ function pathsOf(positionals) {
 
 /**
  * @param {string} path
- * @param {string} subject of the error's sentence
+ * @param {string} subject the subject of the error's sentence
  */
 function checkFolder(path, subject) {
   try {

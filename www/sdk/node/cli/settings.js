@@ -61,7 +61,7 @@ export function listenersOf({ listener, port, advertise }) {
 /**
  * Names the settings that a data folder has kept from an earlier start.
  * @param {import('../../index.js').Cluster} cluster
- * @param {object} configs of this start
+ * @param {object} configs the configs of this start
  * @param {string} [profile]
  */
 export function warnOfKeptSettings({ settings }, configs, profile) {

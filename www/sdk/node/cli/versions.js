@@ -33,13 +33,13 @@ const RABBITMQ = {
 
 /**
  * @param {string | undefined} flagVersion
- * @param {NamedVersion[]} [images] of the services that start
+ * @param {NamedVersion[]} [images] the images of the services that start
  */
 export const chooseKafkaVersion = (flagVersion, images = []) => choose(KAFKA, flagVersion, images)
 
 /**
  * @param {string | undefined} flagVersion
- * @param {NamedVersion[]} [images] of the services that start
+ * @param {NamedVersion[]} [images] the images of the services that start
  */
 export const chooseRabbitmqVersion = (flagVersion, images = []) => choose(RABBITMQ, flagVersion, images)
 

@@ -35,14 +35,14 @@ const BROKERS_MAX = 9
  * @property {NodeJS.ProcessEnv} env
  * @property {import('./services/kafka.js').ConfigValidator} refusalOf
  * @property {string[]} [profiles]
- * @property {number} [brokers] of `--brokers`, or of the data folder
+ * @property {number} [brokers] the number of brokers, from `--brokers` or the data folder
  * @property {boolean} [isStored] `brokers` is of the data folder
  * @property {boolean} [isExposed] other machines reach the ports
- * @property {[name: string, value: string | null][]} [overrides] of `--config` and `--unset-config`
+ * @property {[name: string, value: string | null][]} [overrides] the configs of `--config` and `--unset-config`
  * @property {string[]} [topics] the names in `--topic`
  * @property {boolean} [hasUsers]
  * @property {boolean} [hasTls]
- * @property {boolean} [insecure] of `--insecure-ports`
+ * @property {boolean} [insecure] the value of `--insecure-ports`
  */
 /** @typedef {ReturnType<typeof planOf>} Plan */
 
@@ -191,7 +191,7 @@ function servicesOf(files, { env, profiles }, warn) {
 /**
  * Lists the brokers in the order of their node ids. A file that has only configs applies to each broker.
  * @param {Service[]} services
- * @param {Service[]} senders of commands
+ * @param {Service[]} senders the senders of commands
  * @param {{ path: string, configs?: Config[] }[]} files
  * @param {PlanOptions} given
  * @param {Warn} warn

@@ -296,7 +296,7 @@ export class DataFolder {
   }
 
   /**
-   * As `navigator.storage.estimate`: `usage` is the bytes of the brokers' files, and `quota` adds the disk's free
+   * Like `navigator.storage.estimate`: `usage` is the bytes of the brokers' files, and `quota` adds the disk's free
    * space.
    */
   async estimate() {

@@ -40,7 +40,7 @@ export class Generations {
   #listed = new Map()
 
   /**
-   * @param {string} path of the data folder
+   * @param {string} path the path of the data folder
    * @param {StoredManifest | null} stored
    */
   constructor(path, stored) {

@@ -12,7 +12,7 @@ const CALLS = /** @type {const} */ (['list', 'read', 'write', 'truncate', 'remov
 
 /**
  * @typedef {Object} Lease
- * @property {string} path of a broker's folder
+ * @property {string} path the path of a broker's folder
  * @property {Int32Array} state
  * @property {Int32Array} writes counts the thread's writes
  * @property {Int32Array} call the number of the thread's latest call, and its place in CALLS

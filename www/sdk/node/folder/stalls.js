@@ -3,7 +3,7 @@
 import { because, coded } from '../../base/index.js'
 import { pendingCall } from './lease.js'
 
-/** As in src/hosts/web/host/failures.rs. */
+/** The same as in src/hosts/web/host/failures.rs. */
 const STALL_SECONDS = 5
 
 /** Finds the brokers whose call of the file system does not return. */

@@ -76,7 +76,7 @@ export class SourceFolder {
     for (const [file, bytes] of this.#copies) fs.writeFileSync(join(overlay, file), bytes)
   }
 
-  /** @param {number} id of a broker */
+  /** @param {number} id the id of a broker */
   baseOf(id) {
     return this.#bases.get(`broker-${id}`) ?? NO_BASE
   }

@@ -1,4 +1,4 @@
-// What the HTTP ports share: limits and basic authentication.
+// Shared parts of the HTTP ports: limits and basic authentication.
 import { createHash, timingSafeEqual } from 'node:crypto'
 
 /** The largest body of a request, in bytes: RabbitMQ's default. */

@@ -1,11 +1,12 @@
-// In a thread that serves ports: takes the calls of its owner (ports-thread.js).
+// Handles the calls of the parent thread (ports-thread.js), in a worker that listens on TCP ports.
 import { MessagePort, parentPort } from 'node:worker_threads'
 import { flattened } from '../../base/index.js'
 import { onmessage } from '../runtime/message-ports.js'
 
 /**
  * @typedef {Record<string, (...args: never[]) => unknown>} Calls
- * @typedef {{ id: number, name: string, args: never[], done?: Int32Array }} Call done: is set when the function has run
+ * @typedef {{ id: number, name: string, args: never[], done?: Int32Array }} Call `done` is a flag on which a
+ *   synchronous caller blocks. It is set when the function has run, and no result is sent.
  * @typedef {object} CallResult
  * @property {number} id
  * @property {unknown} [value]
@@ -13,13 +14,14 @@ import { onmessage } from '../runtime/message-ports.js'
  * @property {object} [cause]
  */
 
-/** Resolves after a whole round of the event loop, in which Node reads each socket that has data. */
+/** Resolves after a whole iteration of the event loop, in which Node reads each socket that has data. */
 const readSockets = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
 
 /** @param {Calls} ownCalls */
 export function serveCalls(ownCalls) {
   /** @type {Calls} */
   const calls = { ...ownCalls, readSockets }
+  // Node's own `onmessage` is slow, because it makes a MessageEvent for each message.
   Object.defineProperty(MessagePort.prototype, 'onmessage', onmessage)
   parentPort?.on('message', async (/** @type {Call} */ { id, name, args, done }) => {
     /** @type {CallResult} */

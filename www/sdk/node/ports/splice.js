@@ -1,7 +1,7 @@
 // Joins a TCP socket and the port of a Kafka connection. The bytes pass through this thread unread.
 //
 // Flow control, both ways: the port's user reports the bytes that it has read, and a socket that is too far ahead is
-// paused. A broker also wants to know the bytes that its client has taken, and serves no further request of a client
+// paused. A broker also wants to know the bytes that its client has consumed, and serves no further request of a client
 // that is too far behind; a page that uses `npx tabmq pipe` waits with further bytes. So a connection costs a bounded
 // amount of memory, whatever its ends do.
 import { AHEAD_BYTES } from '../../net/index.js'
@@ -16,8 +16,8 @@ import { AHEAD_BYTES } from '../../net/index.js'
  * @param {import('node:net').Socket} socket
  * @param {PortLike} port
  * @param {{ reports: boolean, accepts?: (chunk: Uint8Array) => boolean }} how reports: the port's user wants to know
- *   the bytes that the socket has taken; accepts: is called with the socket's bytes, and closes the connection by
- *   returning false
+ *   how many bytes have been written to the socket; accepts: is called with the socket's bytes, and closes the
+ *   connection by returning false
  */
 export function splice(socket, port, { reports, accepts = () => true }) {
   /** Bytes that the port's user has still to read. */
@@ -33,7 +33,7 @@ export function splice(socket, port, { reports, accepts = () => true }) {
     } else socket.write(new Uint8Array(data), reports ? () => port.postMessage(data.byteLength) : undefined)
   }
 
-  // The first number tells the broker that this client reports the bytes that it has taken.
+  // The first number tells the broker that this client reports the bytes that it has consumed.
   if (reports) port.postMessage(0)
   socket.on('data', (chunk) => {
     if (!accepts(chunk)) return socket.destroy()

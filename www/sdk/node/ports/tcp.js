@@ -48,7 +48,7 @@ const reasonOf = (error) => error.message || error.errors?.[0]?.message || error
 /**
  * A client's port for a socket.
  * @param {import('node:net').Socket} socket
- * @param {{ reports: boolean }} how as in `splice`
+ * @param {{ reports: boolean }} how the options, as in `splice`
  */
 export function portOver(socket, how) {
   const client = clientPort((data) => end.onmessage?.({ data }))

@@ -49,8 +49,8 @@ export const SECURITY_OPTIONS = {
 
 /**
  * Throws TabmqOptionError for `users` or `tls`.
- * @param {{ users?: Record<string, string>, tls?: { cert: Pem, key: Pem, ca?: string } }} given as SECURITY_OPTIONS has
- *   passed them
+ * @param {{ users?: Record<string, string>, tls?: { cert: Pem, key: Pem, ca?: string } }} given the options, as
+ *   SECURITY_OPTIONS has passed them
  * @returns {SecurityOptions}
  */
 export function checkSecurity({ users, tls }) {

@@ -34,7 +34,7 @@ export class Checkpoints {
   #topicIds
 
   /**
-   * @param {import('./topics.js').Admin} admin of the target
+   * @param {import('./topics.js').Admin} admin the admin client of the target
    * @param {string} groupId
    * @param {string} topic
    * @param {[source: string, target: string]} topicIds

@@ -243,7 +243,7 @@ export class PartitionCopy {
 
   /**
    * Translates an offset of the source to the target's, or returns undefined if that needs records to be read.
-   * @param {number} offset of the source
+   * @param {number} offset an offset in the source
    */
   translateAtOnce(offset) {
     const { start, position } = this

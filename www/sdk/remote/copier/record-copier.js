@@ -33,7 +33,7 @@ export class RecordCopier {
   }
 
   /**
-   * As `inspect`, for a topic that gets other records on the target, too.
+   * Like `inspect`, for a topic that gets other records on the target, too.
    * @param {Topic} topic
    */
   inspectShared({ topic, sourceTopicId }) {

@@ -70,7 +70,7 @@ export async function differingKey(place, source, target) {
 }
 
 /**
- * @param {number} digest of a key
+ * @param {number} digest the digest of a key
  * @param {Log} log
  * @param {TopicPartition} place
  */

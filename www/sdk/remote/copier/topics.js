@@ -60,7 +60,7 @@ export async function offsetsOf(client, topic, partitions, at) {
 
 /**
  * @param {Admin} admin
- * @param {string} name of a topic
+ * @param {string} name the name of a topic
  * @returns {Promise<Configs>}
  */
 export async function configsOf(admin, name) {

@@ -8,7 +8,7 @@ use tabmq_effects::Reply;
 use tabmq_protocol::messages::*;
 use tabmq_protocol::{ErrorCode, Response};
 
-/// What the clients know: their member ids and the last generation.
+/// The clients' state: their member ids and the last generation.
 #[derive(Default)]
 struct Known {
     ids: Vec<String>,

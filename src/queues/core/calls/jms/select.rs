@@ -42,7 +42,7 @@ enum TurnResult {
 }
 
 impl Queues {
-    /// As `deliver_next`. True also if it has found a message expired.
+    /// Like `deliver_next`. It also returns true if it has found an expired message.
     pub(in crate::calls) fn deliver_selected(&mut self, id: QueueId) -> bool {
         let mut priority = i64::MAX;
         let mut at = 0;

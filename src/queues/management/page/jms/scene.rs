@@ -23,9 +23,9 @@ pub(crate) fn get(call: &Call) -> Reply<Json> {
     Ok(jms_scene(call.queues, messages_wanted(call)?))
 }
 
-/// As `scene`, for the destinations of JMS. `exchanges` are the topics, and each binding links one
-/// to a subscription or to a queue that copies it. Subscriptions to advisories, and Kafka's topics
-/// that nobody has declared, are left out.
+/// Like `scene`, for the destinations of JMS. `exchanges` are the topics, and each binding links
+/// one to a subscription or to a queue that copies it. Subscriptions to advisories, and Kafka's
+/// topics that nobody has declared, are left out.
 pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
     let vhost = queues.jms_vhost();
     let (topics, links) = topics_and_links(queues);

@@ -45,7 +45,7 @@ const WebSocket = new Proxy(AmqpSocket, {
 useQueues({ connect: () => openPort('amqp') })
 Object.assign(globalThis, { Buffer, WebSocket })
 
-// What the packages export, so that this module can stand for each.
+// These are the exports of the packages, so that this module can stand for each.
 export default amqplib
 export { rhea }
 export const { connect, credentials } = amqplib

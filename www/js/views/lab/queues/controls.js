@@ -1,4 +1,4 @@
-// What the reader can do in free play on the picture of queues.
+// The controls of a Lab run outside any lesson, on the picture of queues.
 import { html } from 'lit'
 import { t } from '../../../i18n/index.js'
 import { isService } from '../../../lab/commands.js'

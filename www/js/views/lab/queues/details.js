@@ -1,4 +1,4 @@
-// What the reader has clicked in the picture of queues.
+// Shows the details of the item that the reader has clicked in the picture of queues.
 import { html } from 'lit'
 import { t } from '../../../i18n/index.js'
 import { exchangeName } from '../../picture/queues/cards.js'

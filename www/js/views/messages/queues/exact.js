@@ -211,7 +211,7 @@ const headerBytes = (type, value) =>
 /**
  * What a search or a filter sees of a message.
  * @param {Content} content
- * @param {import('../viewer.js').Fact[]} properties as they are shown
+ * @param {import('../viewer.js').Fact[]} properties the properties, as they are shown
  * @returns {import('../filter.js').Row}
  */
 export function rowOf(content, properties) {

@@ -29,7 +29,7 @@ export function headerText(content, name) {
 
 /**
  * @param {string} name
- * @param {string} kind of a name without a scheme
+ * @param {string} kind the kind of a name without a scheme
  */
 const qualified = (name, kind) => (/^(temp-)?(queue|topic):\/\//.test(name) ? name : `${kind}://${name}`)
 

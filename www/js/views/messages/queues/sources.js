@@ -87,7 +87,7 @@ function outcomeCell(outcomes) {
 /**
  * @param {Columns} columns
  * @param {string} className
- * @param {string[]} labels of the columns before the body
+ * @param {string[]} labels the labels of the columns before the body
  */
 const head = (columns, className, labels) =>
   html`<div class="record-row record-head ${className}" aria-hidden="true">

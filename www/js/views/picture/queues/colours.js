@@ -33,7 +33,7 @@ export function coloursToText(colours) {
 /**
  * Leaves out whatever is damaged.
  * @param {string | null} text
- * @param {number} count of the colours
+ * @param {number} count the number of colours
  * @returns {Colours}
  */
 export function coloursFromText(text, count) {

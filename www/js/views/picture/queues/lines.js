@@ -70,7 +70,7 @@ export function curve(a, b) {
 }
 
 /**
- * @param {Point[]} points of a curve
+ * @param {Point[]} points the points of a curve
  * @param {number} share from 0 to 1
  * @returns {Point}
  */

@@ -1,4 +1,4 @@
-// What the picture and its sentences call queues and clients, whose real names are often generated.
+// The names that the picture and its sentences use for queues and clients, whose real names are often generated.
 import { t } from '../../../i18n/index.js'
 import { visible } from '../names.js'
 

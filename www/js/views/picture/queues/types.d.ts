@@ -1,5 +1,5 @@
-// What the picture of queues draws: the answer of `GET /api/tabmq/scene/VHOST`, and what a view may add to it.
-// `GET /api/tabmq/jms/scene` has the same form with `jms`: its exchanges are topics, and its bindings' keys are
+// The types that the picture of queues draws: the answer of `GET /api/tabmq/scene/VHOST`, and what a view may add to
+// it. `GET /api/tabmq/jms/scene` has the same form with `jms`: its exchanges are topics, and its bindings' keys are
 // selectors.
 
 /** A message in a queue or at a consumer. */

@@ -57,7 +57,7 @@ const panel = (id, title, rows, key, columns, note) =>
 /**
  * @param {string} action
  * @param {string} text
- * @param {string} name of the row
+ * @param {string} name the name of the row
  * @param {() => void} click
  */
 const button = (action, text, name, click) =>
@@ -310,7 +310,7 @@ export function scheduleTable(shown, count, rows, handlerFor) {
 
 /**
  * @param {Scene} scene
- * @param {string} name of the queue
+ * @param {string} name the name of the queue
  */
 export function consumerTable({ consumers, connections }, name) {
   const labels = new Map(connections.map(({ id, label, name }) => [id, shortName(label || name)]))

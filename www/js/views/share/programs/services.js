@@ -132,7 +132,7 @@ export class Services {
   /**
    * Declares a service's handler, and returns the expression that runs it on `body` and `headers`; '' if it has none.
    * @param {Service} service
-   * @param {{ key: string, timestamp: string, routingKey?: string }} facts as expressions
+   * @param {{ key: string, timestamp: string, routingKey?: string }} facts the facts, as expressions
    */
   decision({ name, handler, outputs }, { timestamp, ...facts }) {
     if (!handler) return ''

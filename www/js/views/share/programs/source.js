@@ -1,4 +1,4 @@
-// What the three kinds of programs share. A user's text only ever becomes a string literal, except for a handler.
+// Shared code of the three kinds of programs. A user's text only ever becomes a string literal, except for a handler.
 import { js } from '../../../commands/quoting.js'
 import { isLong } from '../../../formats/exact-json.js'
 
@@ -88,7 +88,7 @@ export function object(fields) {
 }
 
 /**
- * As `object`, but false without fields.
+ * Like `object`, but false without fields.
  * @param {Record<string, Line>} fields
  */
 export const objectIfAny = (fields) => object(fields) !== '{}' && object(fields)

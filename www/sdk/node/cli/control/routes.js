@@ -1,4 +1,4 @@
-// What the control port does with the cluster (docs/node/tests.md).
+// The routes by which the control port acts on the cluster (docs/node/tests.md).
 import { JOURNAL_TOPIC } from '../../../base/index.js'
 import { OUTLASTED, WRITE } from '../../../files/index.js'
 import { SnapshotFile } from '../../migrate/snapshot-file.js'

@@ -138,14 +138,14 @@ const partsOf = (types) => (typeof types === 'string' ? types.split(' ') : [])
 
 /**
  * @param {[string, unknown]} entry
- * @param {Types} types of its table
+ * @param {Types} types the types of its table
  * @param {number} depth
  */
 const entryOf = ([name, value], types, depth) =>
   Buffer.concat([withSize(1, textOf(name)), fieldOf(value, Object(types)[name], depth)])
 
 /**
- * @param {unknown} value as amqplib's JSON has it
+ * @param {unknown} value the value, as amqplib's JSON has it
  * @param {Types} types
  * @param {number} depth
  * @returns {Buffer}
@@ -206,7 +206,7 @@ function textOf(value, exact = '') {
 }
 
 /**
- * @param {number} width of the size, in bytes
+ * @param {number} width the width of the size, in bytes
  * @param {Buffer[]} parts
  */
 function withSize(width, ...parts) {

@@ -23,7 +23,7 @@ const isSpace = (/** @type {number} */ byte) => byte === 32
  * @template Message
  * @param {(line: Buffer, note: Note) => Message} parse
  * @param {(messages: Message[]) => Promise<unknown>} send
- * @param {number} linesMax of one call of `send`
+ * @param {number} linesMax the most lines of one call of `send`
  * @param {boolean} isJson if so, a blank line is no message
  * @param {boolean} [keepsMark] if so, input with a byte order mark is not decoded
  */

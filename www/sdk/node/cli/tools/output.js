@@ -1,4 +1,4 @@
-// What the console tools print. Control characters are always escaped for a terminal. For a pipe, only the
+// Prints the output of the console tools. Control characters are always escaped for a terminal. For a pipe, only the
 // contents of messages stay unescaped.
 import { isUtf8 } from 'node:buffer'
 

@@ -31,7 +31,7 @@ export class Properties {
   /** @type {Set<string>} */
   #used = new Set()
 
-  /** @param {Record<string, unknown>} values of the flags */
+  /** @param {Record<string, unknown>} values the values of the flags */
   constructor(values) {
     const given = (/** @type {string} */ flag) => [values[flag] ?? []].flat().map(String)
     for (const flag of ['command-config', 'reader-config', 'formatter-config'])
@@ -83,7 +83,7 @@ export class Properties {
     return this.#values.get(name)
   }
 
-  /** @param {string[]} names of one property */
+  /** @param {string[]} names the names of one property */
   text(...names) {
     return this.exact(names.find((name) => this.#values.has(name)) ?? names[0])?.trim()
   }

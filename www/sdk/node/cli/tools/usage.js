@@ -121,7 +121,7 @@ export function checked(name, read) {
 }
 
 /**
- * @param {string} name of the flag or property
+ * @param {string} name the name of the flag or property
  * @param {string} path
  */
 export const fileOf = (name, path) => checked(name, () => readLimited(path))

@@ -42,8 +42,8 @@ const DEPTH_MAX = 20
  * @property {Mapping} keys with their variables replaced, their paths absolute, and each in one form
  * @property {string[]} unset the variables that it uses, and that are not set
  * @property {string[]} ignored what is wrong in it, each with a reason and without its value
- * @property {string[]} doubts as those of a service
- * @property {string[]} gaps as those of a service
+ * @property {string[]} doubts the same as those of a service
+ * @property {string[]} gaps the same as those of a service
  * @property {string[]} errors they count only if the service is started
  */
 

@@ -1,4 +1,4 @@
-// What the Dockerfile of a `build:` service says about its container. Nothing in it is run.
+// Reads what the Dockerfile of a `build:` service says about its container. Nothing in it is run.
 import { basename, join, posix } from 'node:path'
 import { isFolder, namesIn } from '../text-files.js'
 import { splitWords } from './shell-syntax.js'
@@ -101,7 +101,7 @@ function matching(context, path) {
 }
 
 /**
- * @param {string[]} words of COPY or ADD
+ * @param {string[]} words the words of COPY or ADD
  * @param {string} context
  * @param {string} workdir
  */

@@ -24,8 +24,8 @@ const PATH_LENGTH_MAX = 4096
 export const pathIn = (folder, path) => resolve(folder, path.replace(/^~(?=$|[\\/])/, homedir))
 
 /**
- * @param {unknown} entry of `volumes`
- * @param {string} folder of its file
+ * @param {unknown} entry an entry of `volumes`
+ * @param {string} folder the folder of its file
  * @returns {Mount[]}
  */
 export function volumeOf(entry, folder) {
@@ -104,7 +104,7 @@ export class ContainerFiles {
   }
 
   /**
-   * As `read`, for a binary file.
+   * Like `read`, for a binary file.
    * @param {string} path
    * @param {number} [bytesMax]
    */

@@ -119,7 +119,7 @@ export function loadProject(files, env) {
   }
 
   /**
-   * @param {unknown} entry of `include`
+   * @param {unknown} entry an entry of `include`
    * @param {string} folder
    * @param {Variables} variables
    */

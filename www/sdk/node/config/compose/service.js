@@ -58,7 +58,7 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
 /**
  * @param {string} name
  * @param {import('./declaration.js').Declaration} declaration
- * @param {Map<string, string>} variables of the project
+ * @param {Map<string, string>} variables the variables of the project
  * @param {Resources} resources
  * @returns {Service}
  */
@@ -85,7 +85,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
   const environment = valuesOf(keys.environment, variables)
   const gaps = [...problems.gaps]
   /**
-   * @param {string} kind of a file that gives variables
+   * @param {string} kind the kind of a file that gives variables
    * @param {string} path
    */
   function reportMissing(kind, path) {
@@ -255,7 +255,7 @@ function builtBy(
 }
 
 /**
- * @param {unknown} entries of `configs` or `secrets`
+ * @param {unknown} entries the entries of `configs` or `secrets`
  * @param {Resources['configs']} declared
  * @param {string} folder
  */

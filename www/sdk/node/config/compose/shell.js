@@ -489,7 +489,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
   }
 
   /**
-   * @param {Command[]} commands of a pipeline
+   * @param {Command[]} commands the commands of a pipeline
    * @returns {string}
    */
   function readPipeline(commands) {
@@ -541,7 +541,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
   }
 
   /**
-   * @param {string[]} words of its first command
+   * @param {string[]} words the words of its first command
    * @param {Command[]} body
    * @param {string} input
    */
@@ -733,7 +733,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
   }
 
   /**
-   * @param {string[]} words of a program
+   * @param {string[]} words the words of a program
    * @returns {MaybeBoolean}
    */
   function statusOf(words) {
@@ -749,7 +749,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
   }
 
   /**
-   * @param {string[]} words of a jump, or of `exec`
+   * @param {string[]} words the words of a jump, or of `exec`
    * @param {string} input
    */
   function startJump([name, ...rest], input) {

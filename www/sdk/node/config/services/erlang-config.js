@@ -80,7 +80,7 @@ function settingsAt(path, term) {
 
 /**
  * Reads a `.config` file. Returns undefined unless it is a list of applications with their settings.
- * @param {string} text of a `.config` file
+ * @param {string} text the text of a `.config` file
  */
 export function settingsOfFile(text) {
   const terms = termsIn(text)

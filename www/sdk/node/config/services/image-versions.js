@@ -4,8 +4,9 @@ import { kafkaSeriesOf, rabbitmqSeriesOf } from '../../../base/index.js'
 
 /**
  * @typedef {object} NamedVersion
- * @property {string} image as the file names it, without a digest
- * @property {string} [version] of the broker itself, such as '3' or '3.5'. Undefined if the image does not tell it
+ * @property {string} image the image, as the file names it, without a digest
+ * @property {string} [version] the version of the broker itself, such as '3' or '3.5'. Undefined if the image does not
+ *   tell it
  */
 
 /** The numbers with which a tag begins, as in 3.13-alpine or 7.5.0.arm64. */

@@ -28,7 +28,7 @@ const countOf = (text = '') => (/^\s*[1-9]\d{0,8}\s*$/.test(text) ? Number(text)
 const liftsRetention = ({ name, value }) => /^retention\.(ms|bytes)$/.test(name) && value === '-1'
 
 /**
- * @param {Map<string, string>} env of a broker
+ * @param {Map<string, string>} env the environment of a broker
  * @returns {TopicSpec[]}
  */
 export function topicsOfVariables(env) {

@@ -1,4 +1,4 @@
-// The Kafka brokers of the files, as one cluster.
+// Merges the Kafka brokers of the user's compose and properties files into the settings of one cluster.
 import { listenersOfFile } from '../../ports/kafka/index.js'
 import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
 
@@ -6,37 +6,38 @@ import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
 /**
  * One broker as the files describe it.
  * @typedef {Object} Broker
- * @property {string} [name] of its service
- * @property {Config[]} configs a later one overrides an earlier one
- * @property {Record<string, string>} config the same by Kafka's names, with the flags on top
+ * @property {string} [name] the name of its compose service
+ * @property {Config[]} configs the configs as they are written; a later one overrides an earlier one
+ * @property {Record<string, string>} config the merged configs by Kafka's names; command-line flags override them
  * @property {Map<string, string>} env
  * @property {string[]} images
  * @property {string[][]} commands
- * @property {(path: string) => string | undefined} read a file that it would see
- * @property {(path: string) => Buffer | undefined} bytes as `read`
+ * @property {(path: string) => string | undefined} read reads a file that the broker would see
+ * @property {(path: string) => Buffer | undefined} bytes like `read`, for a binary file
  * @property {import('../compose/service.js').Service} [service]
- * @property {string[]} [doubts] why it may ask for more than its configs show
- * @property {string[]} [gaps] the missing files that may have any setting
- * @property {import('./registry.js').RegistrySettings} [registry] the one within Redpanda
- * @property {Map<number, number[]>} [published]
+ * @property {string[]} [doubts] signs that it needs logins or TLS that its configs don't show
+ * @property {string[]} [gaps] the files that are missing, so that their settings are unknown
+ * @property {import('./registry.js').RegistrySettings} [registry] the schema registry that is built into Redpanda
+ * @property {Map<number, number[]>} [published] the host's ports for each port of the container
  */
 /** @typedef {(sentence: string) => void} Warn */
 /** @typedef {(name: string, value: string, ofTopic: boolean) => string | undefined} ConfigValidator */
 /**
- * countIs: where the number of brokers comes from.
+ * The limits that the cluster sets for its configs.
  * @typedef {object} Limits
- * @property {number} count
- * @property {string} countIs
+ * @property {number} count the number of brokers
+ * @property {string} countIs a phrase that says where this number comes from
  * @property {ConfigValidator} refusalOf
  */
 
 /** These settings describe the cluster, and are read elsewhere. They are not passed on as a broker's configs. */
 const CLUSTER_SETTINGS = /^((kraft\.)?cluster\.id|create\.topics(\.separator)?|advertised\.(host\.name|port)|port)$/
-const FOR_LOGINS = /(^|\.)(sasl|ssl|tls)\.|^(client|inter\.broker)\.(user|password)s?$|^(certificate\.password|opts)$/
+const SECURITY_CONFIGS =
+  /(^|\.)(sasl|ssl|tls)\.|^(client|inter\.broker)\.(user|password)s?$|^(certificate\.password|opts)$/
 /** The node id only gives the services their order. */
 const NODE_ID = /^(node|broker)\.id$/
 /** The configs whose value can't exceed the number of brokers. */
-const NEEDS_BROKERS = /\.replication\.factor$|\.min\.isr$|^min\.insync\.replicas$/
+const CAPPED_BY_BROKER_COUNT = /\.replication\.factor$|\.min\.isr$|^min\.insync\.replicas$/
 
 /** @param {Broker} broker */
 export function nodeIdOf({ config }) {
@@ -62,7 +63,7 @@ export function clusterIdIn(brokers, warn) {
 }
 
 /**
- * The configs for `createCluster`. What the brokers would refuse gets a warning, as does what differs between them.
+ * The configs for `createCluster`. Warns of invalid configs, and of those that differ between brokers.
  * @param {Broker[]} brokers
  * @param {Limits & { overridden: string[] }} cluster
  * @param {Warn} warn
@@ -79,7 +80,8 @@ export function sharedConfigs(brokers, { count, countIs, overridden, refusalOf }
       if (!shared.has(name)) shared.set(name, config)
       else if (shared.get(name)?.[1] !== config[1] && !isIdle(config[0])) differing.add(name)
     }
-  // All brokers in one rack would tell clients something wrong.
+
+  // If the racks differ, drop the config: giving all brokers the first rack would mislead clients.
   if (differing.delete('broker.rack') && shared.delete('broker.rack') && !overridden.includes('broker.rack'))
     warn("ignored broker.rack, because brokers can't have different racks here")
 
@@ -87,17 +89,21 @@ export function sharedConfigs(brokers, { count, countIs, overridden, refusalOf }
   const toReport = { unknown: [], differing: [], lowered: [] }
   const usable = [...shared].flatMap(([name, [writtenName, value]]) => {
     if (overridden.includes(name) || FOR_LISTENERS.includes(name) || CLUSTER_SETTINGS.test(name)) return []
-    if ((hasLogins && FOR_LOGINS.test(name)) || (brokers[0].name && NODE_ID.test(name))) return []
+    // A broker has a name if it comes from a compose service.
+    if ((hasLogins && SECURITY_CONFIGS.test(name)) || (brokers[0].name && NODE_ID.test(name))) return []
     if (isIdle(writtenName)) return [/** @type {Config} */ ([writtenName, value])]
+
     const refusal = refusalOf(name, value, false)
     if (refusal?.startsWith('Unknown')) toReport.unknown.push(writtenName)
     else if (refusal) warn(`ignored a config: ${refusal}`)
     if (refusal) return []
+
     if (differing.has(name)) toReport.differing.push(`${name}=${value}`)
-    const isLowered = NEEDS_BROKERS.test(name) && Number(value) > count
+    const isLowered = CAPPED_BY_BROKER_COUNT.test(name) && Number(value) > count
     if (isLowered) toReport.lowered.push(name)
     return [/** @type {Config} */ ([name, isLowered ? String(count) : value])]
   })
+
   if (toReport.unknown.length > 0) warn(`ignored these unknown configs: ${toReport.unknown.join(', ')}`)
   if (toReport.differing.length > 0)
     warn(`the brokers differ in some configs, and all get those of the first: ${toReport.differing.join(', ')}`)

@@ -32,12 +32,13 @@ import { isLoopback } from '../../ports/hosts.js'
  * @property {FilePorts[]} ports the first has the service's main ports. Others have a second port of a kind, or TLS
  * @property {Definitions[]} definitions to load in this order
  * @property {string} [login] set if it keeps strangers out, and equal for services with the same users
- * @property {import('./image-versions.js').NamedVersion} [namedVersion] of a RabbitMQ service that has an image
- * @property {Record<string, number>} [limits] of a RabbitMQ service, by the keys of rabbitmq.conf
+ * @property {import('./image-versions.js').NamedVersion} [namedVersion] the version of a RabbitMQ service that has an
+ *   image
+ * @property {Record<string, number>} [limits] the limits of a RabbitMQ service, by the keys of rabbitmq.conf
  * @property {string[]} doubts why tabmq can't check its logins
- * @property {Record<string, string>} [users] of an ActiveMQ service. RabbitMQ's are in the definitions
+ * @property {Record<string, string>} [users] the users of an ActiveMQ service. RabbitMQ's are in the definitions
  * @property {FileUser[]} [created] the users that RabbitMQ would create once, and not at each start
- * @property {boolean} [admitsGuest] of a RabbitMQ service: it has guest with the password guest
+ * @property {boolean} [admitsGuest] whether a RabbitMQ service has the user guest with the password guest
  * @property {string} [guestWarning] to print only if the stored data has that guest too
  * @property {[port: number, why: string][]} skippedPorts
  * @property {string[]} warnings

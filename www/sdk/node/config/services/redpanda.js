@@ -153,8 +153,8 @@ export function readRedpanda(service, senders) {
 
 /**
  * Reads the settings of the built-in schema registry. What one of its listeners requires applies to all.
- * @param {Record<string, unknown>} section of redpanda.yaml
- * @param {string[]} words of its commands
+ * @param {Record<string, unknown>} section a section of redpanda.yaml
+ * @param {string[]} words the words of its commands
  * @param {string} text all other settings
  * @returns {import('./registry.js').RegistrySettings}
  */
@@ -179,5 +179,5 @@ function registryIn(section, words, text) {
   }
 }
 
-/** @param {unknown} value of YAML */
+/** @param {unknown} value a value from a YAML file */
 const isOn = (value) => !/^(false|no|off|)$/i.test(scalarOf(value))

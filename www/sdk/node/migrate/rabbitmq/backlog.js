@@ -34,7 +34,7 @@ const LOSES_SECTIONS = 32
  * @property {number} ttl the ms until it expires or, if it is delayed, is due; or Infinity
  * @property {string} exchange
  * @property {Buffer} key
- * @property {Buffer} properties as AMQP sends them
+ * @property {Buffer} properties the properties, as AMQP sends them
  * @property {Buffer} body
  * @property {boolean} hasMoreKeys in `CC` or `BCC`
  * @property {boolean} hasOtherUser its `user_id` has become a header

@@ -71,7 +71,7 @@ export async function beginsWith(connection, { name, args }, copied) {
 /**
  * The queues that dead letters and delayed messages may reach, whatever their routing keys.
  * @param {import('./definitions.js').Vhost} vhost
- * @param {{ exchange: unknown, key: unknown }[]} deadLetters of each queue
+ * @param {{ exchange: unknown, key: unknown }[]} deadLetters the dead-letter settings of each queue
  */
 export function receiversIn({ queues, exchanges, bindings, policies }, deadLetters) {
   const viaExchanges = new Set([

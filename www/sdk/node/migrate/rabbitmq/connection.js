@@ -1,5 +1,5 @@
-// A connection to one virtual host of the target, through amqplib. No request hangs: it fails when the signal is
-// aborted, when the connection is lost, or after a timeout.
+// A connection to one virtual host of the broker that `tabmq migrate` copies to, through amqplib. No request hangs: it
+// fails when the signal is aborted, when the connection is lost, or after a timeout.
 import { randomUUID } from 'node:crypto'
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { within } from '../../../platform/index.js'
@@ -53,7 +53,7 @@ export class Connection {
   #blockTimer
   /** A random id in the client's properties. A management API that lists it belongs to this broker. */
   id = ''
-  /** Whether it waits a while if the broker blocks publishers. While the plan is made, it fails at once instead. */
+  /** Whether the connection waits up to BLOCKED_MS when the broker blocks publishers. False during planning. */
   isPatient = false
 
   /**
@@ -80,6 +80,7 @@ export class Connection {
     } catch (error) {
       giveUp()
       hooks.signal.throwIfAborted()
+      // 530 is AMQP's reply code NOT_ALLOWED.
       if (error.code === 530 || /ConnectionOpenOk|NOT.ALLOWED/.test(error.message)) return undefined
 
       const hint = NO_AMQP.test(error.message) ? `. Is this its port for ${url.protocol}://?` : ''
@@ -125,7 +126,10 @@ export class Connection {
     return String(this.#model.connection.serverProperties.information).startsWith('tabmq ')
   }
 
-  /** @param {unknown} listed tabmq's response to GET /api/connections */
+  /**
+   * Whether a management API lists this connection.
+   * @param {unknown} listed tabmq's response to GET /api/connections
+   */
   isIn(listed) {
     return Array.isArray(listed) && listed.some((one) => one?.client_properties?.tabmq_connection === this.id)
   }
@@ -138,10 +142,10 @@ export class Connection {
   /** @param {(bytes: Buffer) => void} received gets each message's properties before amqplib drops their types */
   onProperties(received) {
     /** @type {{ unparsed: { bytes: Buffer }, recvFrame: () => unknown }} */
-    const own = Object(this.#model.connection)
-    const receive = own.recvFrame.bind(own)
-    own.recvFrame = () => {
-      const properties = propertiesIn(own.unparsed.bytes)
+    const internals = Object(this.#model.connection)
+    const receive = internals.recvFrame.bind(internals)
+    internals.recvFrame = () => {
+      const properties = propertiesIn(internals.unparsed.bytes)
       if (properties) received(properties)
       return receive()
     }
@@ -189,7 +193,10 @@ export class Connection {
     return answer.value
   }
 
-  /** @param {string} reason the broker's */
+  /**
+   * Builds the error for a refusal.
+   * @param {string} reason the broker's reply text
+   */
   refused(reason) {
     return this.#error(`refuses: ${reason}`)
   }

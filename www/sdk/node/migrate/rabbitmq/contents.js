@@ -9,7 +9,7 @@ import { EXCHANGE } from './names.js'
 /**
  * Which messages of the source a move copies.
  * @typedef {Object} Selection
- * @property {number | undefined} id of the queue in the journal
+ * @property {number | undefined} id the id of the queue in the journal
  * @property {boolean} isDelayed
  * @property {{ name: string, spans: import('./backlog.js').Span[] } | undefined} [topic] the records of a
  *   topic, which follow the queue's own messages

@@ -126,7 +126,7 @@ const laneAndPositionOf = ({ lane, position }) => [lane, position]
 /**
  * Returns the state with its cursors moved past these messages.
  * @param {QueueState} state
- * @param {[lane: string, position: number][]} places of messages that have arrived
+ * @param {[lane: string, position: number][]} places the positions of messages that have arrived
  * @returns {QueueState}
  */
 const advanced = (state, places) => ({

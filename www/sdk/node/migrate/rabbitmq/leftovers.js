@@ -36,7 +36,8 @@ export function adopt(moved, source, queues) {
 }
 
 /**
- * Of the moved definitions that the source no longer has, reports those that the target has, and forgets the others.
+ * Checks the moved definitions that the source no longer has: reports those that the target has, and forgets the
+ * others.
  * @param {Map<string, MovedDefinition>} moved
  * @param {string} source
  * @param {Pick<import('./queue.js').Context, 'target' | 'topology' | 'vhost'>} context

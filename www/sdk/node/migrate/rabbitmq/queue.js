@@ -127,7 +127,7 @@ export class QueueMove {
     this.#selection = { id: queue.id, isDelayed: false, cursors: this.state.cursors, room: NO_LIMIT }
     await this.#planTopic()
 
-    // What the target's queue already holds counts towards its length limits.
+    // Messages that the target's queue already holds count towards its length limits.
     let copiedBytes = 0
     for await (const messages of copiedBefore(this.#selection, this.#context)) {
       this.#expected.add(messages)

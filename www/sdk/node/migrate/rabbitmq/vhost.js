@@ -205,7 +205,7 @@ export class VhostMove {
 
   /**
    * Saves the virtual host as moved. From then on, applications may use it.
-   * @param {string[]} digests of other definitions that have moved
+   * @param {string[]} digests the digests of other definitions that have moved
    */
   async finish(digests) {
     const { progress } = this.#session

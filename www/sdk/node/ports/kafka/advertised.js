@@ -42,7 +42,7 @@ export function advertising(advertise, lastId) {
 }
 
 /**
- * @param {Advertised} first of broker 1
+ * @param {Advertised} first the advertised address of broker 1
  * @param {number} lastId
  * @returns {AdvertisedOf}
  */

@@ -52,7 +52,8 @@ export function localPort(listener) {
  */
 
 /**
- * What the broker tells its clients. Without a host or a port, it tells them the one that they have used.
+ * The address that the broker advertises to its clients. Without a host or a port, it tells them the one that they have
+ * used.
  * @param {Configured} listener
  * @param {BoundAddress} opened
  * @returns {import('./advertised.js').Advertised}

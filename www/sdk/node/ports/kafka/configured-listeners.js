@@ -18,7 +18,7 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  * @property {Service[]} [services] the brokers of `--config-file`, in the order of their ids
  * @property {boolean} [usersAreFromFiles] the users are then only for the listeners that have SASL
  * @property {boolean} [tlsIsFromFiles] the certificate is then only for the listeners that have SSL
- * @property {boolean} [insecure] of `--insecure-ports`
+ * @property {boolean} [insecure] the value of `--insecure-ports`
  * @property {(row: ReturnType<typeof import('./listeners.js').rowOf>) => void} [report] is called for each listener
  * @property {(backend: import('../../../net/listeners.js').ListenerBackend,
  *   users: NonNullable<ListenerRequirements['users']>) => void} [opened]
@@ -39,7 +39,7 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
 /**
  * The options `port` and `advertise` apply to the first listener. The others never fail for a port that is in use.
  * Throws TabmqOptionError.
- * @param {Record<string, unknown>} config of all brokers
+ * @param {Record<string, unknown>} config the configs of all brokers
  * @param {Options} options
  * @returns {{ listeners: Listener[], warnings: string[] }}
  */
@@ -77,7 +77,7 @@ export function configuredListeners(config, options) {
   }
 
   /**
-   * @param {Configured} configured of broker 1
+   * @param {Configured} configured the configured listeners of broker 1
    * @param {(listener: Configured) => number} portFor
    * @returns {Listener}
    */

@@ -14,7 +14,7 @@ const FOR_OUTSIDE = /HOST|EXTERNAL|OUTSIDE|PUBLIC/
 
 /**
  * `candidates`: the listeners that clients reach best, of which `chosen` is one.
- * @param {Configured[]} listeners of one broker
+ * @param {Configured[]} listeners the listeners of one broker
  * @param {Options} options
  * @returns {{ chosen: Configured | undefined, candidates: Configured[] }}
  */

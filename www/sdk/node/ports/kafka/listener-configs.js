@@ -45,7 +45,7 @@ export function listenersIn(config) {
 }
 
 /**
- * As `listenersIn`, with Kafka's default if there is none.
+ * Like `listenersIn`, with Kafka's default if there is none.
  * @param {Record<string, unknown>} config
  */
 export function listenersOfFile(config) {
@@ -87,7 +87,7 @@ const protocolMapOf = (config) =>
  */
 export const protocolOf = (config, name) => protocolNamed(protocolMapOf(config).get(name.toUpperCase()) ?? name)
 
-/** @param {unknown} list as a config has it */
+/** @param {unknown} list the list, as a config has it */
 export const itemsOf = (list) =>
   String(list ?? '')
     .split(',')

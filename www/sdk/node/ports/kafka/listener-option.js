@@ -50,7 +50,7 @@ const OPTIONS = {
 
 /**
  * Throws TabmqOptionError.
- * @param {object[]} given as `listenersRule` has passed them
+ * @param {object[]} given the listeners, as `listenersRule` has passed them
  * @param {ListenContext} context
  * @returns {Listener[]}
  */

@@ -84,7 +84,7 @@ export function noteRun(command, port) {
  * @param {import('node:http').IncomingMessage} request
  * @param {import('node:http').ServerResponse} response
  * @param {string} key
- * @param {string} address of the page
+ * @param {string} address the address of the page
  */
 export function tellAddress({ url = '' }, response, key, address) {
   if (!key || !url.startsWith('/running/')) return false

@@ -30,7 +30,7 @@ export const site = async (request, response) => {
 
 /**
  * Reads a file of the page. Resolves with null if there is no such file.
- * @param {string} folder of the package
+ * @param {string} folder the folder of the package
  * @param {string} url
  */
 export async function fileAt(folder, url) {

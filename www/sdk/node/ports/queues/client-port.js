@@ -1,12 +1,15 @@
 // A TCP port for the clients of queues. Their bytes pass through this thread unread, to and from the queue server.
 //
-// Flow control, both ways: a socket is paused while the server has not used a window of its bytes, and the server
-// learns which of its bytes the socket has taken. So a connection costs a bounded amount of memory, whatever its client
-// does.
+// Flow control, both ways: a socket is paused while more than WINDOW_BYTES from it wait for the server, and the server
+// learns how many bytes have been written to the socket. So a connection costs a bounded amount of memory, whatever its
+// client does.
+//
+// Three kinds of message pass to and from the server: a buffer is data, a number is a credit for that many bytes, and
+// null ends the connection.
 import { addressOf, postBytes } from '../../../base/index.js'
 import { Servers, plain } from '../bind.js'
 
-/** A socket is paused while the queue server has more of its bytes than this still to use. */
+/** The most bytes from one socket that may wait for the queue server before the socket is paused. */
 const WINDOW_BYTES = 1024 * 1024
 /** The time in which a client must take the last bytes of a connection that the server has closed, in ms. */
 const LINGER_MS = 5000
@@ -22,7 +25,7 @@ export const CONNECTIONS_MAX = 10000
 export const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
 
 /**
- * Throws if no server takes connections.
+ * Opens a connection to the queue server. Throws if no server accepts connections.
  * @typedef {(name: string) => import('../splice.js').PortLike} Connect
  */
 
@@ -79,7 +82,7 @@ export class ClientPort {
 }
 
 /**
- * The addresses of both ends.
+ * The name of a connection, which consists of the addresses of both ends.
  * @param {import('node:net').Socket} socket
  */
 export const nameOf = ({ remoteAddress, remotePort = 0, localAddress, localPort = 0 }) =>
@@ -90,7 +93,7 @@ export const nameOf = ({ remoteAddress, remotePort = 0, localAddress, localPort 
  * loop goes to the other in one piece: a system call or a message between threads costs more than copying a small
  * chunk.
  * @param {import('node:stream').Duplex} socket
- * @param {import('../splice.js').PortLike} port
+ * @param {import('../splice.js').PortLike} port the channel to the queue server
  */
 export function join(socket, port) {
   /** @type {Buffer[]} */
@@ -104,7 +107,7 @@ export function join(socket, port) {
   /** @type {NodeJS.Timeout | undefined} */
   let linger
 
-  function post() {
+  function flushToServer() {
     if (incoming.length === 0) return
     // The bytes are copied into a buffer of their own, because a chunk can be a part of a larger one.
     const bytes = Buffer.allocUnsafeSlow(lengthOf(incoming))
@@ -122,7 +125,7 @@ export function join(socket, port) {
     unreported = 0
   }
 
-  function write() {
+  function flushToClient() {
     const last = outgoing.pop()
     if (!last) return
     const length = lengthOf(outgoing) + last.length
@@ -134,7 +137,7 @@ export function join(socket, port) {
   }
 
   function end() {
-    write()
+    flushToClient()
     isEnded = true
     incoming = []
     // Unread bytes would turn the close into a reset, and the client might lose the server's reason.
@@ -148,27 +151,27 @@ export function join(socket, port) {
     else if (typeof data === 'number') {
       unconsumedBytes -= data
       if (unconsumedBytes <= WINDOW_BYTES) socket.resume()
-    } else if (outgoing.push(new Uint8Array(data)) === 1) setImmediate(write)
+    } else if (outgoing.push(new Uint8Array(data)) === 1) setImmediate(flushToClient)
   }
-  // The first number tells the server that this client reports the bytes that it has taken.
+  // The first number tells the server that this client reports how many bytes it has written to the socket.
   port.postMessage(0)
   socket.on('data', (/** @type {Buffer} */ chunk) => {
     if (isEnded) return
     unconsumedBytes += chunk.length
     if (unconsumedBytes > WINDOW_BYTES) socket.pause()
-    if (incoming.push(chunk) === 1) setImmediate(post)
+    if (incoming.push(chunk) === 1) setImmediate(flushToServer)
   })
-  // The whole connection ends, because a client that has closed its half and reads nothing would keep its consumers and
+  // Treat a half-close as a close. Otherwise a client that no longer reads would keep its consumers and
   // their messages.
   socket.on('end', () => {
     if (isEnded) return
-    post()
+    flushToServer()
     port.postMessage(null)
     end()
   })
   socket.on('close', () => {
     clearTimeout(linger)
-    post()
+    flushToServer()
     if (!isEnded) port.postMessage(null)
     isEnded = true
     outgoing = []

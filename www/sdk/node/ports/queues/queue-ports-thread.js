@@ -10,7 +10,7 @@ import { PortsThread } from '../ports-thread.js'
 /** @typedef {import('../../../amqp/server-worker.js').ServerWorker} ServerWorker */
 
 /**
- * As `openQueuePorts`. The thread starts while the queue server does.
+ * Like `openQueuePorts`. The thread starts while the queue server does.
  * @param {import('../../../index.js').Cluster} cluster
  * @param {import('../../../net/listeners.js').ListenerBackend} backend
  * @param {Promise<Parameters<typeof import('./queue-ports.js').openQueuePorts>[1]>} starting resolves with the options

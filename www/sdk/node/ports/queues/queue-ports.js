@@ -32,7 +32,7 @@ const KINDS = /** @type {const} */ ({
  * @typedef {{ protocol: string, host: string, port: number, expires?: number }} Listener an open port. protocol: as
  *   RabbitMQ names it. expires: when its certificate does, in ms since the Unix epoch
  * @typedef {Object} QueuePorts
- * @property {Urls} urls of the first port of each kind
+ * @property {Urls} urls the URLs of the first port of each kind
  * @property {Urls[]} services the URLs of each of the option `services`
  * @property {() => Promise<unknown>} close resolves when all connections are closed
  */
