@@ -43,10 +43,11 @@ use tabmq_protocol::messages::fetch_response::{
 use tabmq_protocol::messages::{self, FetchRequest, FetchResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
-use super::fetch_entry::{DEBUGGING_REPLICA, FetchEntry, Reader, Requester, StorageRead, end_of};
+use super::fetch_entry::{
+    DEBUGGING_REPLICA, FetchEntry, PartitionKey, Reader, Requester, StorageRead, end_of,
+};
 use super::read_ahead::{Prefetched, ReadAhead};
 use super::session::{FetchSessions, SessionUse, Wakeup};
-use super::session_partitions::PartitionKey;
 use crate::maintenance::isr_checks;
 use crate::purgatory::{OperationId, Purgatory};
 use crate::state::leader::FollowerFetch;

@@ -15,7 +15,6 @@ use tabmq_protocol::messages::fetch_response::{
 };
 use tabmq_protocol::messages::{self, fetch_request::FetchPartition};
 
-use super::session_partitions::PartitionKey;
 use crate::maintenance::{damage, loss};
 use crate::state::directory::epoch_of;
 use crate::state::partition::Partition;
@@ -42,6 +41,14 @@ pub(crate) struct FetchEntry {
     bytes_max: usize,
     /// The offsets that the session's responses have sent for this partition so far.
     pub(crate) sent: SentOffsets,
+}
+
+/// How a partition is named in a session. The index comes first, because it is compared fastest.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct PartitionKey {
+    pub(crate) index: i32,
+    pub(crate) topic_id: Uuid,
+    pub(crate) topic: messages::TopicName,
 }
 
 /// The offsets that a session's last response had for a partition; -1 if there was none.

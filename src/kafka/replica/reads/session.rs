@@ -32,8 +32,8 @@ use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::next_epoch;
 use tabmq_protocol::messages::fetch_response::PartitionData;
 
-use super::fetch_entry::{FetchEntry, Requester, SentOffsets};
-use super::session_partitions::{CachedPartition, PartitionKey, SessionPartitions, Slot};
+use super::fetch_entry::{FetchEntry, PartitionKey, Requester, SentOffsets};
+use super::session_partitions::{CachedPartition, SessionPartitions, Slot};
 use crate::purgatory::OperationId;
 use crate::state::partition::Partition;
 use crate::state::replicas::Replicas;

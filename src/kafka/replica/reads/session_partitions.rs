@@ -1,18 +1,8 @@
 //! The partitions of a fetch session, and the queue of its busy ones (see `session`).
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::types::Uuid;
-use tabmq_protocol::messages;
 
-use super::fetch_entry::{FetchEntry, SentOffsets};
-
-/// How a partition is named in a session. The index comes first, because it is compared fastest.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct PartitionKey {
-    pub(crate) index: i32,
-    pub(crate) topic_id: Uuid,
-    pub(crate) topic: messages::TopicName,
-}
+use super::fetch_entry::{FetchEntry, PartitionKey, SentOffsets};
 
 /// Finds a partition without a search, until it is removed.
 #[derive(Debug, Clone, Copy)]
