@@ -1,6 +1,5 @@
-//! The engine's paths that earlier releases exported. They keep compiling, but they are hidden from
-//! the docs, and this list does not grow. Code in this repository reaches newer items through their
-//! crates, as in `tabmq_log::intact_batches`.
+//! Paths to the engine, for the tests and the simulator's command. They are hidden from the docs,
+//! and can change in any release.
 #![allow(missing_docs)]
 
 #[doc(hidden)]

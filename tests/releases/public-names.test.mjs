@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { compare } from './names.mjs'
-import { additions } from './rust/additions.mjs'
 
 test('the public names only grow, and tests/releases/names.txt has all of them', async () => {
   const { gone, unlisted } = await compare()
@@ -12,10 +10,4 @@ test('the public names only grow, and tests/releases/names.txt has all of them',
     [],
     `To keep these names for good, run node tests/releases/names.mjs:\n${unlisted.join('\n')}`,
   )
-})
-
-test('no new internals are reachable through tabmq::', () => {
-  const found = additions(fileURLToPath(new URL('../../src', import.meta.url)))
-  const advice = 'Make these pub(crate), or move them to a trait or module that src/internals.rs does not export'
-  assert.deepEqual(found, [], `${advice}:\n${found.join('\n')}`)
 })
