@@ -1,6 +1,12 @@
 // The config with which a broker's worker opens its broker.
-import { kafkaSeriesOf } from '../base/index.js'
+import { INT_MAX, kafkaSeriesOf } from '../base/index.js'
 import { HOST_PREFIX, PORT } from './connections.js'
+
+/**
+ * The defaults of a stored cluster. Kafka's seven days assume consumers that always run, but an app is mostly closed.
+ * The hours are the weakest name of their setting, so every other way to set a retention wins.
+ */
+const NO_EXPIRY = { 'log.retention.hours': '-1', 'offsets.retention.minutes': String(INT_MAX) }
 
 /**
  * The settings with which the brokers run.
@@ -14,9 +20,12 @@ import { HOST_PREFIX, PORT } from './connections.js'
  * @param {import('./catalog.js').Catalog} catalog
  * @param {RunningSettings} settings
  * @param {number | null} ownerEpoch
- * @param {Pick<import('../index.js').ClusterOptions, 'memoryBytes' | 'kafkaVersion'>} options those that are not stored
+ * @param {Pick<import('./options.js').ClusterOptions, 'memoryBytes' | 'kafkaVersion' | 'namesInFiles'> &
+ *   { folder?: import('../node/folder/data-folder.js').DataFolder }} options those that are not stored
  */
-export function brokerConfig(id, catalog, { profile, config }, ownerEpoch, { memoryBytes, kafkaVersion }) {
+export function brokerConfig(id, catalog, { profile, config }, ownerEpoch, options) {
+  const { memoryBytes, kafkaVersion, folder, namesInFiles } = options
+  const isStored = ownerEpoch !== null || folder !== undefined
   const brokers = catalog.brokers.length
   const replication = String(Math.min(3, brokers))
   const inSync = String(Math.min(2, brokers))
@@ -45,6 +54,8 @@ export function brokerConfig(id, catalog, { profile, config }, ownerEpoch, { mem
       'transaction.state.log.min.isr': inSync,
       'share.coordinator.state.topic.replication.factor': replication,
       'share.coordinator.state.topic.min.isr': inSync,
+      // A compose or properties file describes a real broker, so what it leaves out has Kafka's default.
+      ...(isStored && !namesInFiles && NO_EXPIRY),
       ...config,
     },
   }

@@ -86,17 +86,14 @@ export class Catalog {
     await this.deleteGone().catch(() => {})
   }
 
-  /**
-   * Rebuilds a lost catalog from the brokers' databases. It turns retention off, because the settings are lost too, and
-   * the default retention would delete records that were meant to stay.
-   */
+  /** Rebuilds a lost catalog from the brokers' databases. */
   async #rebuild() {
     const catalog = await catalogFromDatabases(this.#name)
     if (!catalog) return null
     console.warn(
-      `tabmq: cluster '${this.#name}' has lost its catalog with its settings. It opens with the brokers that are left, and with log.retention.ms=-1 unless you set it.`,
+      `tabmq: cluster '${this.#name}' has lost its catalog with its settings. It opens with the brokers that are left.`,
     )
-    await this.#save({ ...catalog, settings: { profile: 'kafka', config: { 'log.retention.ms': '-1' } } })
+    await this.#save({ ...catalog, settings: { profile: 'kafka', config: {} } })
     return this.#stored
   }
 
