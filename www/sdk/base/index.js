@@ -59,6 +59,7 @@ export {
   topicExists,
   typed,
 } from './errors.js'
+export { OFFSET_RESULT_FIELDS, refuseOptions, withOnly } from './fields.js'
 export { countGarbage, isChromium } from './garbage.js'
 export { headerNamesOf, keepHeaderNames } from './header-names.js'
 export {
@@ -70,6 +71,7 @@ export {
   by,
   check,
   checkGroupId,
+  checkLength,
   flag,
   func,
   givenPartitionOf,

@@ -59,6 +59,19 @@ export function listOf(value, option) {
   throw new TabmqOptionError(option, `must be ${list.want}`)
 }
 
+/** A broker closes the connection of a request with a longer array, as src/kafka/protocol/codec.rs says. */
+const ARRAY_LENGTH_MAX = 32768
+
+/**
+ * Throws if a list has too many entries for one request.
+ * @param {number} length
+ * @param {string} option
+ */
+export function checkLength(length, option) {
+  if (length > ARRAY_LENGTH_MAX)
+    throw new TabmqOptionError(option, `must have at most ${ARRAY_LENGTH_MAX} entries in one call, not ${length}`)
+}
+
 /** Throws unless a call's options are an object. @template T @param {T} given @returns {T} */
 export function objectOf(given) {
   if (given !== null && typeof given === 'object') return given
@@ -163,6 +176,13 @@ export function checkGroupId(groupId) {
 }
 
 /**
+ * @param {string} name
+ * @param {string[]} known
+ */
+export const unknownOption = (name, known) =>
+  new TabmqOptionError(name, `is not an option here; there are ${known.join(', ')}`)
+
+/**
  * @template Table @typedef {{ [Name in keyof Table]: Table[Name] extends Rule<infer Value> ? Value : never }} OptionsOf
  */
 
@@ -172,8 +192,7 @@ export function checkGroupId(groupId) {
  */
 export function check(given, table) {
   for (const name of Object.keys(objectOf(given))) {
-    if (!Object.hasOwn(table, name))
-      throw new TabmqOptionError(name, `is not an option here; there are ${Object.keys(table).join(', ')}`)
+    if (!Object.hasOwn(table, name)) throw unknownOption(name, Object.keys(table))
   }
   /** @type {Record<string, any>} */
   const options = {}
