@@ -32,6 +32,7 @@ const VERSION = 2
  * @property {Settings | null} settings null until a program has opened the cluster and stored some
  * @property {Record<string, string>} [fromFiles] the configs among them that `--config-file` has set
  * @property {import('../events/losses.js').StoredLoss[]} [losses]
+ * @property {string[]} [topicLayouts] the layouts that the option `topics` has asked for and got
  */
 
 /** @typedef {import('./settings.js').Settings} Settings */
@@ -70,7 +71,7 @@ export class Catalog {
     const catalog =
       this.#epoch === null
         ? parseCatalog(this.#name, this.#folder?.catalog)
-        : ((await loadCatalog(this.#name)) ?? (await this.#rebuild()))
+        : ((await loadCatalog(this.#name)) ?? (await this.#rebuild(clusterId)))
 
     check(catalog?.brokers.length ?? requested ?? 1)
     const brokers = Array.from({ length: requested ?? 1 }, (_, index) => index + 1)
@@ -78,17 +79,19 @@ export class Catalog {
     if (!catalog) return this.#save(newCluster(brokers, clusterId))
 
     checkBrokers(this.#name, requested, catalog.brokers.length, catalog.created)
-    if (clusterId && clusterId !== catalog.clusterId)
-      console.warn(`tabmq: the stored cluster keeps its id ${catalog.clusterId}. Only a new one gets ${clusterId}`)
+    checkClusterId(this.#name, clusterId, catalog.clusterId)
     this.#stored = catalog
     await this.#checkVoters()
     // A database that can't be deleted now is deleted when the cluster is opened again.
     await this.deleteGone().catch(() => {})
   }
 
-  /** Rebuilds a lost catalog from the brokers' databases. */
-  async #rebuild() {
-    const catalog = await catalogFromDatabases(this.#name)
+  /**
+   * Rebuilds a lost catalog from the brokers' databases.
+   * @param {string} [clusterId]
+   */
+  async #rebuild(clusterId) {
+    const catalog = await catalogFromDatabases(this.#name, clusterId)
     if (!catalog) return null
     console.warn(
       `tabmq: cluster '${this.#name}' has lost its catalog with its settings. It opens with the brokers that are left.`,
@@ -149,6 +152,15 @@ export class Catalog {
   /** @param {StoredCatalog['losses']} losses */
   keepLosses(losses) {
     return this.#save({ losses })
+  }
+
+  get topicLayouts() {
+    return this.#stored.topicLayouts ?? []
+  }
+
+  /** @param {string[]} topicLayouts */
+  keepTopicLayouts(topicLayouts) {
+    return this.#save({ topicLayouts })
   }
 
   /**
@@ -310,10 +322,11 @@ async function exists(database) {
  * A catalog for brokers whose databases have outlived their catalog; null if there are none. A new cluster with other
  * brokers would find their data, and could not form a quorum.
  * @param {string} name
+ * @param {string} [clusterId]
  */
-async function catalogFromDatabases(name) {
+async function catalogFromDatabases(name, clusterId) {
   const brokers = await storedBrokers(name)
-  return brokers.length > 0 ? newCluster(brokers) : null
+  return brokers.length > 0 ? newCluster(brokers, clusterId) : null
 }
 
 /**
@@ -408,6 +421,20 @@ export function checkBrokers(name, requested, count, created) {
   throw new TabmqOptionError(
     'brokers',
     `cluster '${name}' has ${count}${createdWith}; leave it out, or destroy the cluster first`,
+  )
+}
+
+/**
+ * Checks the option `clusterId` for an existing cluster. Kafka, too, refuses to start on the data of another id.
+ * @param {string} name
+ * @param {string | undefined} requested
+ * @param {string | undefined} stored
+ */
+export function checkClusterId(name, requested, stored) {
+  if (requested === undefined || requested === stored) return
+  throw new TabmqOptionError(
+    'clusterId',
+    `cluster '${name}' has the id ${stored}; leave it out, or destroy the cluster first`,
   )
 }
 
