@@ -79,6 +79,7 @@ export async function startWorker(_given, name) {
 export const storageEstimate = async () => ({ usage: 0, quota: Infinity, persisted: false })
 export const persist = async () => false
 export const isPersisted = persist
+export const persistQuietly = () => {}
 
 /** Node 20 has no WebSocket of its own, and the one of later versions loads all of `fetch`. */
 export const webSocket = async () =>

@@ -83,6 +83,11 @@ export const isPersisted = async () => (await navigator.storage?.persisted?.().c
  */
 export const persist = async () => (await navigator.storage?.persist?.().catch(() => false)) ?? isPersisted()
 
+/** Calls `persist` where the user does not notice it. Firefox would show a prompt. */
+export function persistQuietly() {
+  if (!/Firefox\//.test(navigator.userAgent)) void persist()
+}
+
 /** @type {(() => void)[]} */
 const dueTasks = []
 /**

@@ -16,6 +16,7 @@ export {
   openFolder,
   openPath,
   persist,
+  persistQuietly,
   planRabbitmq,
   prepared,
   readFolder,
