@@ -323,7 +323,7 @@ impl Connections {
     }
 
     pub(super) fn is_own_client(&self, conn: Conn) -> bool {
-        self.software(conn) == "tabmq"
+        matches!(self.software(conn), "tabmq" | crate::GROUPLESS_SOFTWARE)
     }
 
     /// False for brokers and for the clients in the cluster's process.

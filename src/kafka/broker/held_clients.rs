@@ -26,6 +26,9 @@ impl HoldClients for Broker {
         if except.is_some() {
             // The hold stops only requests that are not decoded yet.
             self.end_waits_of_clients(now);
+        } else if self.connections.holds_clients() {
+            // Each kind of reset holds the clients, so the next test begins here.
+            self.forget_finished_activity(now);
         }
         self.connections.hold_clients(except.map(Hold));
         self.serve_waiting(now);

@@ -64,7 +64,7 @@ pub use logins::OfferLogin;
 pub use metadata::auto_creating;
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
 pub use producer_hosts::{producer_host, set_ended_hosts};
-pub use progress::{Probe, Progress, progress};
+pub use progress::{GROUPLESS_SOFTWARE, Probe, Progress, progress};
 pub use senders::Sender;
 pub use tabmq_replica::Trim;
 pub use test_profile::{TEST_PROFILE_CONFIGS, use_test_profile};

@@ -41,6 +41,11 @@ struct GroupClient {
     has_joined: bool,
     /// When it said that it leaves. A member that was removed has not said so, and will join again.
     left_at: Option<Instant>,
+    /// True if it has asked for stable offsets (KIP-447). The consumers of Java and librdkafka do
+    /// that, and their admin clients by default don't.
+    has_asked_as_consumer: bool,
+    /// True if it has committed without being a member.
+    has_committed: bool,
     /// The partitions whose offsets it has fetched, or has committed without being a member.
     partitions: SortedMap<TopicName, SortedSet<i32>>,
 }
@@ -52,8 +57,10 @@ pub(super) struct GroupClientReport {
     group: String,
     client_id: String,
     is_connected: bool,
-    used_at: u64,
     has_joined: bool,
+    has_asked_as_consumer: bool,
+    has_committed: bool,
+    used_at: u64,
     left_at: Option<u64>,
     topics: Vec<TopicReport>,
 }
@@ -66,7 +73,8 @@ struct TopicReport {
 }
 
 impl GroupClient {
-    fn join(&mut self) {
+    fn join(&mut self, conn: Conn) {
+        self.conn = conn;
         self.has_joined = true;
         self.left_at = None;
     }
@@ -124,11 +132,34 @@ impl GroupClients {
             used_at: sender.date,
             has_joined: false,
             left_at: None,
+            has_asked_as_consumer: false,
+            has_committed: false,
             partitions: SortedMap::new(),
         });
-        client.conn = sender.conn;
+        // An admin client with the same id says nothing about a consumer's connection.
+        if !client.has_joined && !sender.connections.is_open(client.conn) {
+            client.conn = sender.conn;
+            client.has_asked_as_consumer = false;
+        }
         client.used_at = sender.date;
         client
+    }
+
+    /// The entry of a client that asks for a group's offsets.
+    fn asker(&mut self, group: &str, sender: &Sender, is_consumer: bool) -> &mut GroupClient {
+        let client = self.entry(group, sender);
+        if is_consumer {
+            client.conn = sender.conn;
+            client.has_asked_as_consumer = true;
+        }
+        client
+    }
+
+    pub(super) fn reset(&mut self, connections: &Connections) {
+        self.all.retain(|_, client| {
+            client.has_committed &= client.has_asked_as_consumer;
+            connections.is_open(client.conn)
+        });
     }
 
     /// Forgets the least recently used client of a kind, if there are `count_max` or more of that
@@ -159,6 +190,8 @@ impl GroupClients {
                 is_connected: connections.is_open(client.conn),
                 used_at: client.used_at.0,
                 has_joined: client.has_joined,
+                has_asked_as_consumer: client.has_asked_as_consumer,
+                has_committed: client.has_committed,
                 left_at: client.left_at.map(|date| date.0),
                 topics: topics.collect(),
             }
@@ -183,21 +216,26 @@ impl Broker {
         };
         let clients = &mut self.activity.group_clients;
         let image = &self.image;
+        let is_own = self.connections.is_own_client(conn);
 
         match request {
-            Request::JoinGroup(join) => clients.entry(&join.group_id, sender).join(),
+            Request::JoinGroup(join) => clients.entry(&join.group_id, sender).join(conn),
             Request::LeaveGroup(leave) => {
                 clients.entry(&leave.group_id, sender).left_at = Some(date)
             }
             // A member joins with epoch 0, and leaves with a negative one (KIP-848).
             Request::ConsumerGroupHeartbeat(heartbeat) => match heartbeat.member_epoch {
-                0 => clients.entry(&heartbeat.group_id, sender).join(),
+                0 => clients.entry(&heartbeat.group_id, sender).join(conn),
                 ..0 => clients.entry(&heartbeat.group_id, sender).left_at = Some(date),
                 _ => {}
             },
-            Request::OffsetCommit(commit) if commit.generation_id_or_member_epoch < 0 => {
+            // tabmq's consumers commit only as members, so such a commit of its own is an admin's.
+            Request::OffsetCommit(commit)
+                if commit.generation_id_or_member_epoch < 0 && !is_own =>
+            {
                 let client = clients.entry(&commit.group_id, sender);
                 client.has_joined = false;
+                client.has_committed = true;
                 for topic in &commit.topics {
                     let indexes = &mut topic.partitions.iter().map(|it| it.partition_index);
                     client.add(image, &topic.name, topic.topic_id, indexes);
@@ -215,10 +253,11 @@ impl Broker {
                     }
                 }
 
+                let is_consumer = fetch.require_stable && !is_own;
                 // Up to version 7, a request has one group.
                 for topic in fetch.topics.iter().flatten() {
                     let indexes = &mut topic.partition_indexes.iter().copied();
-                    clients.entry(&fetch.group_id, sender).add(
+                    clients.asker(&fetch.group_id, sender, is_consumer).add(
                         image,
                         &topic.name,
                         Uuid::nil(),
@@ -228,7 +267,7 @@ impl Broker {
                 for group in &fetch.groups {
                     for topic in group.topics.iter().flatten() {
                         let indexes = &mut topic.partition_indexes.iter().copied();
-                        clients.entry(&group.group_id, sender).add(
+                        clients.asker(&group.group_id, sender, is_consumer).add(
                             image,
                             &topic.name,
                             topic.topic_id,

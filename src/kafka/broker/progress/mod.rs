@@ -37,6 +37,10 @@ use unknown_topics::{UnknownTopicReport, UnknownTopics};
 /// the middle of their work.
 const CLOSED_MAX: usize = 64;
 
+/// The software name (KIP-511) of tabmq's own consumers that have no group. It keeps their fetches
+/// from being taken for those of a group's member with the same client id.
+pub const GROUPLESS_SOFTWARE: &str = "tabmq-groupless";
+
 /// The broker's record of its clients' requests.
 #[derive(Debug, Clone, Default)]
 pub(super) struct ClientActivity {
@@ -45,6 +49,8 @@ pub(super) struct ClientActivity {
     unknown_topics: UnknownTopics,
     /// The dates of each group that has members.
     group_dates: SortedMap<String, GroupDates>,
+    /// The date of the last reset.
+    reset_at: Instant,
 }
 
 impl ClientActivity {
@@ -77,6 +83,7 @@ impl ClientActivity {
 pub struct Progress {
     id: i32,
     date: u64,
+    reset_at: u64,
     metadata_offset: Option<i64>,
     registrations: Vec<Registration>,
     topics: Vec<Topic>,
@@ -115,6 +122,7 @@ struct Log {
     start: i64,
     end: i64,
     readers: Vec<ReaderReport>,
+    groupless: Vec<ReaderReport>,
     shares: Vec<ShareProgress>,
 }
 
@@ -141,6 +149,7 @@ pub fn progress(broker: &mut Broker, now: Instant, probes: &[Probe]) -> Progress
     let mut progress = Progress {
         id: broker.config.node_id.0,
         date: broker.fx.skew().date(now).0,
+        reset_at: broker.activity.reset_at.0,
         metadata_offset: has_current_metadata.then_some(broker.replayed.0),
         registrations: registrations.collect(),
         topics: topics.collect(),
@@ -202,10 +211,21 @@ impl Broker {
 
         match request {
             Request::Fetch(request) => self.note_fetch(date, conn, client_id, request),
+            Request::ListOffsets(_) if self.connections.software(conn) == GROUPLESS_SOFTWARE => {}
             Request::ListOffsets(request) => self.note_lookup(date, client_id, request),
             Request::Metadata(request) => self.note_unknown_topics(conn, client_id, request),
             _ => self.note_group_client(date, conn, client_id, request),
         }
+    }
+
+    /// Forgets what clients did before a reset. Only what an open connection reads, and for which
+    /// group, is still true, and its client does not say it again.
+    pub(super) fn forget_finished_activity(&mut self, now: Instant) {
+        let activity = &mut self.activity;
+        activity.readers.reset(&self.connections);
+        activity.group_clients.reset(&self.connections);
+        activity.unknown_topics = UnknownTopics::default();
+        activity.reset_at = self.fx.skew().date(now);
     }
 
     /// The partitions that this broker leads, with their readers.
@@ -226,6 +246,7 @@ impl Broker {
                 // Records above the high watermark are on their way to the consumers.
                 end: log.log_end_offset().0,
                 readers: Vec::new(),
+                groupless: Vec::new(),
                 shares: Vec::new(),
             };
             logs.insert(id, report);
@@ -235,7 +256,11 @@ impl Broker {
             if let Some(log) = logs.get_mut(&id) {
                 // A reader skips the records that a reset has deleted.
                 reader.offset = self.replicas.read_offset(id, Offset(reader.offset)).0;
-                log.readers.push(reader);
+                if reader.software == GROUPLESS_SOFTWARE {
+                    log.groupless.push(reader);
+                } else {
+                    log.readers.push(reader);
+                }
             }
         }
         for (id, share) in share_progress(&self.shares) {

@@ -89,7 +89,8 @@ struct Delivery {
 #[serde(rename_all = "camelCase")]
 pub(super) struct ReaderReport {
     client_id: String,
-    software: String,
+    pub(super) software: String,
+    host: String,
     is_open: bool,
     is_fetching: bool,
     read_committed: bool,
@@ -173,6 +174,21 @@ impl Reader {
 }
 
 impl Readers {
+    /// Forgets the closed readers with their lookups, and what the open ones were sent.
+    pub(super) fn reset(&mut self, connections: &Connections) {
+        self.by_connection
+            .retain(|conn, _| connections.is_open(*conn));
+        self.lookups.retain(|client_id, _| {
+            self.by_connection
+                .values()
+                .any(|reader| reader.client_id == *client_id)
+        });
+        for position in self.by_connection.values_mut().flat_map(Reader::positions) {
+            position.first_delivery = None;
+            position.last_delivery = None;
+        }
+    }
+
     /// Forgets the closed readers that got no records, and the oldest of the others.
     fn forget_closed(&mut self, connections: &Connections) {
         let mut closed = SortedMap::new();
@@ -212,6 +228,7 @@ impl Readers {
                     let report = ReaderReport {
                         client_id: reader.client_id.clone(),
                         software: reader.software.clone(),
+                        host: connections.host(*conn).to_owned(),
                         is_open,
                         is_fetching: is_open && position.left_at.is_none(),
                         read_committed: reader.read_committed,
