@@ -218,19 +218,53 @@ describe('start positions', { concurrency: 3 }, () => {
     }
   })
 
-  for (const [fromBeginning, next] of [
-    [false, 20],
-    [true, 11],
+  for (const [groupProtocol, fromBeginning] of [
+    ['classic', false],
+    ['consumer', false],
+    ['classic', true],
   ])
-    test(`with fromBeginning ${fromBeginning}, a jump after retention logs both offsets`, async (t) => {
+    test(`a ${groupProtocol} group with fromBeginning ${fromBeginning} goes on at the log's start, and logs both offsets`, async (t) => {
       const { admin, send, member, committed, logged } = await start(t, [topic])
-      await send(topic, [0], 20)
+      await send(topic, [0], 14)
       await admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: '10' }] })
       await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '11' }] })
 
-      await (await member({ topic, fromBeginning })).run({ eachMessage: async () => {} })
-      await until('the group is at the end', async () => (await committed(topic)) === '20')
+      const { eachMessage, expect } = noting()
+      await (await member({ topic, fromBeginning }, { groupProtocol })).run({ eachMessage })
+      await until('the group is at the end', async () => (await committed(topic)) === '14')
+      await expect('0:11', '0:12', '0:13')
       assert.equal(logged.length, 1)
-      assert.match(logged[0], new RegExp(`Offset 10 of orders-0 is out of range.* offset ${next} and skips`))
+      assert.match(logged[0], /Offset 10 of orders-0 is out of range.* offset 11 and skips 1 /)
     })
+
+  for (const [kind, options] of Object.entries({ with: {}, without: { groupId: undefined, topic } }))
+    test(`a running consumer ${kind} a group that a deletion overtakes gets the records that are left`, async (t) => {
+      const { admin, send, member } = await start(t, [topic])
+      const { eachMessage, expect } = noting()
+      const consumer = await member({ topic }, options)
+      await consumer.run({ eachMessage })
+      await send(topic, [0], 1)
+      await expect('0:0')
+
+      consumer.pause([{ topic }])
+      await send(topic, [0], 4)
+      await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '3' }] })
+      // This drops what a fetch in flight has brought.
+      consumer.seek({ topic, partition: 0, offset: '1' })
+      consumer.resume([{ topic }])
+      await expect('0:0', '0:3', '0:4')
+    })
+
+  test("a position beyond the log's end moves to that end, with a warning", async (t) => {
+    const { admin, send, member, logged } = await start(t, [topic])
+    await send(topic, [0], 3)
+    await admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: '10' }] })
+
+    const { eachMessage, expect } = noting()
+    await (await member({ topic })).run({ eachMessage })
+    await until('the consumer warns', () => logged.length > 0)
+    assert.match(logged[0], /Offset 10 of orders-0 is out of range.* offset 3\. The log ends before/)
+    await send(topic, [0], 1)
+    await expect('0:3')
+  })
 })

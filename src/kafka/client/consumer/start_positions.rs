@@ -10,6 +10,9 @@
 //!
 //! A partition that appears later has only records that came after the consumer's start, so it
 //! begins at offset 0.
+//!
+//! A position below the log's start moves to that start. Kafka's clients apply `auto.offset.reset`
+//! there, and with `latest` they skip all records that are left.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -66,13 +69,10 @@ impl StartPositions {
     /// Where to begin in a topic that is not read from its beginning: at the remembered start, or
     /// else at `LATEST`.
     fn choose(&self, tp: &TopicPartition, cause: Unlocated) -> i64 {
-        let is_usable =
-            |start: &i64| !matches!(cause, Unlocated::OutOfRange(lost) if *start <= lost);
-        self.chosen
-            .get(tp)
-            .copied()
-            .filter(is_usable)
-            .unwrap_or(LATEST)
+        match (cause, self.chosen.get(tp)) {
+            (Unlocated::Assigned, Some(start)) => *start,
+            _ => LATEST,
+        }
     }
 }
 
@@ -161,18 +161,16 @@ impl Consumer {
     fn on_located(&mut self, Located { tp, offset, cause }: Located) {
         match cause {
             Unlocated::Sought(_) => self.commits.moved(&tp, Some(offset)),
-            Unlocated::OutOfRange(from) => {
+            Unlocated::BeyondEnd(from) if offset == from => return,
+            Unlocated::OutOfRange(from) | Unlocated::BeyondEnd(from) => {
                 self.commits.moved(&tp, Some(offset));
                 self.notices.push(ConsumerNotice::OffsetReset {
                     partition: tp.clone(),
                     from,
                     to: offset,
                 });
-                // The host looks for notices after each poll, and should report skipped records at
-                // once.
-                if offset > from {
-                    self.deliveries.end_poll(&mut self.out);
-                }
+                // The host looks for notices after each poll, and should report this one at once.
+                self.deliveries.end_poll(&mut self.out);
             }
             Unlocated::Assigned if self.commits.are_automatic() => {
                 self.commits.starts.store(tp.clone(), offset)

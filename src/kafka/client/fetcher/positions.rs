@@ -136,8 +136,10 @@ pub enum Unlocated {
     Assigned,
     /// The host has sought this timestamp of ListOffsets: `LATEST` or `EARLIEST`.
     Sought(i64),
-    /// This offset is no longer in the log, or not yet.
+    /// This offset is not in the log. If it is below the log's start, reading goes on there.
     OutOfRange(i64),
+    /// This offset has turned out to be beyond the log's end.
+    BeyondEnd(i64),
 }
 
 /// The position in a partition.

@@ -21,8 +21,8 @@ pub const EARLIEST: i64 = -2;
 /// The last version that this client knows.
 const LIST_OFFSETS_VERSION_MAX: i16 = 10;
 
-/// Chooses where to read a partition that is newly assigned, or whose offset is out of range: at an
-/// offset, `LATEST` or `EARLIEST`.
+/// Chooses where to read a partition that is newly assigned, or whose offset is beyond the end: at
+/// an offset, `LATEST` or `EARLIEST`.
 pub type ChooseStart<'a> = &'a dyn Fn(&TopicPartition, Unlocated) -> i64;
 
 /// A partition that has got an offset to read from.
@@ -88,6 +88,7 @@ impl OffsetLookups {
             }
             let start = match position.unlocated {
                 Unlocated::Sought(timestamp) => timestamp,
+                Unlocated::OutOfRange(_) => EARLIEST,
                 cause => choose(tp, cause),
             };
             match net.leader(&tp.topic, tp.partition.0) {
@@ -183,10 +184,21 @@ impl OffsetLookups {
                 .get(&tp)
                 .filter(|position| position.revision == revision);
             let Some(position) = position else { continue };
-            match offsets.get(&tp) {
-                Some(&offset) if position.fetch_at.is_none() => self.locate(positions, tp, offset),
-                Some(_) => {}
-                None => {
+            match (offsets.get(&tp), position.unlocated) {
+                (Some(_), _) if position.fetch_at.is_some() => {}
+                // OFFSET_OUT_OF_RANGE does not say on which side of the log the offset is.
+                (Some(&start), Unlocated::OutOfRange(lost)) if start <= lost => {
+                    positions.change(&tp, |position| {
+                        position.unlocated = Unlocated::BeyondEnd(lost);
+                    });
+                    self.due_at = Some(now);
+                }
+                // The log may have grown past the offset since the fetch.
+                (Some(&offset), Unlocated::BeyondEnd(lost)) => {
+                    self.locate(positions, tp, offset.min(lost));
+                }
+                (Some(&offset), _) => self.locate(positions, tp, offset),
+                (None, _) => {
                     net.refresh(now);
                     self.due_at = Some(now + RETRY);
                 }
