@@ -50,9 +50,10 @@ impl Broker {
         let client = match from {
             Conn::Peer { .. } => None,
             Conn::Client(_) if api.caller == Caller::Peer => return self.refuse_caller(token),
-            Conn::Client(_) => Some(ClientInfo {
+            Conn::Client(connection) => Some(ClientInfo {
                 client_id: client_id.map(|id| id.to_string()).unwrap_or_default(),
                 host: self.connections.host(from).to_owned(),
+                connection: Some(connection),
             }),
         };
 
@@ -384,6 +385,7 @@ impl Broker {
         let client = inner.client_id.map(|id| ClientInfo {
             client_id: id.to_string(),
             host: String::new(),
+            connection: None,
         });
         self.serve_here(
             RequestContext {

@@ -147,6 +147,9 @@ pub(super) struct ClassicGroup {
     static_members: SortedMap<String, String>,
     /// Member ids sent with MEMBER_ID_REQUIRED, with which nobody has joined yet.
     pub(super) pending_join: SortedSet<String>,
+    /// The member id that each connection has got, if the group was once deleted: see
+    /// `deleted_groups`.
+    pub(super) ids_by_connection: SortedMap<u64, String>,
     /// Members of this generation that have not sent SyncGroup yet.
     pub(super) pending_sync: SortedSet<String>,
     pub(super) initial_delay: Option<InitialDelay>,
@@ -169,6 +172,7 @@ impl ClassicGroup {
             members: SortedMap::new(),
             static_members: SortedMap::new(),
             pending_join: SortedSet::new(),
+            ids_by_connection: SortedMap::new(),
             pending_sync: SortedSet::new(),
             initial_delay: None,
             new_member_added: false,

@@ -3,6 +3,10 @@
 //! Kafka answers such a member with GROUP_ID_NOT_FOUND, which is fatal in Java's client and in
 //! librdkafka. That is rare in Kafka, because only an empty group can be deleted. But `reset`
 //! removes the members of a running app first.
+//!
+//! In such a group, a connection also gets the same member id however often it asks for one.
+//! kafkajs joins once for each broker that reports a deleted topic, all on one connection. With an
+//! id for each join, the rebalance would wait for members that don't exist.
 
 use std::collections::VecDeque;
 

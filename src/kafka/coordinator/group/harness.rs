@@ -149,6 +149,7 @@ impl Harness {
         let client = ClientInfo {
             client_id: client.into(),
             host: "/10.0.0.1".into(),
+            connection: None,
         };
         self.coordinator.handle(
             &mut Turn {

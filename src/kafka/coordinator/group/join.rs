@@ -36,6 +36,8 @@ struct Join {
     rebalance_timeout_ms: i32,
     client_id: String,
     client_host: String,
+    /// The client's connection, if it is to have only one member id.
+    connection: Option<u64>,
     reason: String,
 }
 
@@ -77,6 +79,7 @@ impl Join {
             },
             client_id: client.client_id.clone(),
             client_host: client.host.clone(),
+            connection: client.connection,
             reason: request.reason.as_deref().unwrap_or_default().to_owned(),
         }
     }
@@ -115,7 +118,10 @@ impl Shard {
             return self.classic_join(turn, token, version, client, request);
         }
 
-        let join = Join::new(token, version, client, request);
+        let mut join = Join::new(token, version, client, request);
+        join.connection = join
+            .connection
+            .filter(|_| join.member.is_empty() && self.deleted.contains(&name));
         if is_new_group && !join.member.is_empty() {
             return join.refuse(turn, &join.member, ErrorCode::UnknownMemberId);
         }
@@ -182,6 +188,10 @@ impl ClassicGroup {
 
     /// Gives the client a member id. From version 4 on, a dynamic member must join again with it.
     fn join_without_id(&mut self, turn: &mut ShardTurn<'_>, join: Join) {
+        if let Some(id) = self.id_of_connection(&join) {
+            return join.refuse(turn, id, ErrorCode::MemberIdRequired);
+        }
+
         let name = join.instance.as_ref().unwrap_or(&join.client_id);
         let new_id = new_member_id(name, &mut turn.shared.rng);
         if let Some(instance) = &join.instance {
@@ -193,10 +203,27 @@ impl ClassicGroup {
             let session = std::time::Duration::from_millis(join.session_timeout_ms.max(0) as u64);
             self.pending_join.insert(new_id.clone());
             self.start_session(turn, &new_id, session);
+            if let Some(connection) = join.connection {
+                let mut ids = std::mem::take(&mut self.ids_by_connection);
+                ids.retain(|_, id| self.knows(id));
+                ids.insert(connection, new_id.clone());
+                self.ids_by_connection = ids;
+            }
             join.refuse(turn, &new_id, ErrorCode::MemberIdRequired);
         } else {
             self.join_as(turn, new_id, join);
         }
+    }
+
+    /// The id that a dynamic member has already got on its connection.
+    fn id_of_connection(&self, join: &Join) -> Option<&str> {
+        let id = self.ids_by_connection.get(&join.connection?)?;
+        let takes_id = join.instance.is_none() && join.waiter.version >= 4;
+        (takes_id && self.knows(id)).then_some(id.as_str())
+    }
+
+    fn knows(&self, id: &str) -> bool {
+        self.pending_join.contains(id) || self.member(id).is_some()
     }
 
     /// Adds a member. The response waits until the other members have joined.

@@ -89,6 +89,8 @@ pub struct ClientInfo {
     pub client_id: String,
     /// The client's address, as Kafka writes it: `/10.0.0.1`.
     pub host: String,
+    /// The number of the client's connection to this broker. `None` for a forwarded request.
+    pub connection: Option<u64>,
 }
 
 /// State that the shards of all partitions share.
