@@ -36,7 +36,7 @@ test('the members of a share group divide the records of one partition, until ea
   const names = new Set()
   const handler =
     (name) =>
-    async ({ message, deliveryCount, release, reject, renew }) => {
+    async ({ message, deliveryCount, attempt, release, reject, renew }) => {
       const value = message.value.text()
       ;(deliveries[value] ??= []).push(deliveryCount)
       names.add(name)
@@ -46,7 +46,7 @@ test('the members of a share group divide the records of one partition, until ea
       if (value === 'bad') reject()
       if (value === 'invalid') throw new RejectError('no image')
       if (value === 'released' && deliveryCount === 1) release()
-      if (value === 'fails' && deliveryCount === 1) throw new Error('the first time')
+      if (value === 'fails' && attempt === 1) throw new Error('the first time')
     }
   const workers = await Promise.all(['a', 'b'].map((name) => start(kafka, handler(name), { maxRecords: 2 })))
   const plain = Array.from({ length: 40 }, (_, n) => `image ${n}`)
@@ -55,7 +55,7 @@ test('the members of a share group divide the records of one partition, until ea
   await Promise.all(workers.map((worker) => worker.disconnect()))
   // Each value with its delivery counts.
   const once = Object.fromEntries(plain.map((value) => [value, [1]]))
-  assert.deepEqual(deliveries, { bad: [1], invalid: [1], fails: [1, 2], released: [1, 2], ...once })
+  assert.deepEqual(deliveries, { bad: [1], invalid: [1], fails: [1, 1], released: [1, 2], ...once })
   assert.deepEqual([...names].sort(), ['a', 'b'])
 })
 

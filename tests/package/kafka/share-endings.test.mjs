@@ -106,8 +106,8 @@ test('a program hears of each record that is given up, and of no other', async (
       const task = message.value.text()
       if (task === 'rejected') reject()
       if (task === 'invalid') throw new RejectError('no image')
-      if (task === 'fails' || (task === 'late' && deliveryCount < 3)) throw new Error('offline')
-      if (task === 'released') release()
+      if (task === 'fails' || task === 'released' || (task === 'late' && deliveryCount < 3)) release()
+      if (task === 'fails') throw new Error('offline')
     },
   })
   await until('all tasks are finished', async () => (await offset()) === '6')

@@ -199,14 +199,13 @@ test('a group gets past aborted records and markers at the end of a partition', 
 
 test('a handler that throws a value without a text gets its task again', async (t) => {
   const { worker } = await withTasks(t, 1)
-  let deliveries = 0
+  let calls = 0
   await worker.run({
-    async eachMessage({ deliveryCount }) {
-      deliveries = deliveryCount
-      if (deliveryCount === 1) throw Object.create(null)
+    async eachMessage() {
+      if (++calls === 1) throw Object.create(null)
     },
   })
-  await until('the second delivery', () => deliveries === 2)
+  await until('the second call', () => calls === 2)
 })
 
 /**

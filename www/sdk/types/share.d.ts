@@ -17,7 +17,10 @@ export interface ShareConsumerOptions<T = Value> {
   allowAutoTopicCreation?: boolean
   /** Decodes `message.value`. A record that can't be decoded is rejected. */
   decode?: Decode<T>
-  /** Has no effect, and gives a warning: the group's `share.delivery.count.limit` limits the deliveries. */
+  /**
+   * The pauses before a handler that has thrown gets its record again. After `retries` retries the consumer emits CRASH
+   * and begins new ones, unless `restartOnFailure` stops it.
+   */
   retry?: RetryOptions
   /** The same as in `ConsumerOptions`. */
   signal?: AbortSignal
@@ -30,6 +33,8 @@ export interface ShareRecord<T = Value> {
   deliveryCount: number
 }
 export interface ShareMessagePayload<T = Value> extends ShareRecord<T> {
+  /** 1 for the handler's first call in this delivery, and one more for each retry. */
+  attempt: number
   /** When the handler ends, the record is released: it is delivered again, perhaps to another member. */
   release(): void
   /** When the handler ends, the record is rejected: it is not delivered again. */
@@ -42,8 +47,9 @@ export interface ShareMessagePayload<T = Value> extends ShareRecord<T> {
 }
 export interface ShareRunOptions<T = Value> {
   /**
-   * Resolving accepts the record. An exception releases it, and a `RejectError` rejects it. `release` and `reject` come
-   * first, if the handler has called one. The record is locked for this consumer until then, however long it takes.
+   * Resolving accepts the record, and a `RejectError` rejects it. After any other exception the record is retried, while
+   * other records go on. `release` and `reject` come first, if the handler has called one. The record is locked for this
+   * consumer until then, however long it takes.
    */
   eachMessage: (payload: ShareMessagePayload<T>) => Promise<void>
   /** How many records are handled at the same time; default 1. */

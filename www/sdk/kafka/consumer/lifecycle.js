@@ -229,7 +229,7 @@ export class RunLifecycle {
  * @param {Error} error
  * @param {import('../common/logger.js').Logger} log
  */
-async function mayRestart(restartOnFailure, error, log) {
+export async function mayRestart(restartOnFailure, error, log) {
   if (!restartOnFailure) return true
   try {
     return Boolean(await restartOnFailure(error))

@@ -1,6 +1,7 @@
 // One run of a share consumer, from `run` to `stop`. It passes single records to the handler. When the handler has
-// ended, the Rust client acknowledges the record; until then it extends the record's lock. Without a handler a loop
-// gets the records, and the program acknowledges them itself.
+// ended, the Rust client acknowledges the record; until then it extends the record's lock. If the handler throws, the
+// record stays locked for a retry (retries.js). Without a handler a loop gets the records, and the program acknowledges
+// them itself.
 import { ShareConsumerHost } from '../../tabmq.js'
 import {
   KafkaJSNonRetriableError,
@@ -17,6 +18,7 @@ import { SHARE_EVENTS as EVENTS, decoded, startedLate, stoppedEarly } from '../c
 import { AcceptBatcher } from './accepts.js'
 import { ShareFailures } from './failures.js'
 import { Pace } from './fetch-size.js'
+import { ShareRetries } from './retries.js'
 import { beginAtEarliest, startOffsetsKnown } from './start-offsets.js'
 
 /** How long one poll waits for records, in ms. */
@@ -43,6 +45,7 @@ const RECEIPT = Symbol('receipt')
  * @property {import('../kafka.js').Shared} shared
  * @property {import('./share-consumer.js').ShareOptions} consumer
  * @property {import('./share-consumer.js').ShareRunOptions} options
+ * @property {ReturnType<typeof import('../common/retry.js').retryOptions>} retry
  * @property {import('../consumer/handlers.js').Handlers} handlers
  * @property {string[]} topics
  * @property {boolean} fromBeginning
@@ -52,7 +55,8 @@ const RECEIPT = Symbol('receipt')
  */
 
 /**
- * @typedef {{ topic: string, partition: number, message: any, deliveryCount: number, delivery: number }} Delivery
+ * @typedef {{ topic: string, partition: number, message: any, deliveryCount: number, delivery: number,
+ *   failed?: import('./retries.js').Failed }} Delivery
  * `delivery`: its number in the Rust client
  */
 
@@ -72,10 +76,15 @@ export class ShareRun {
   /** The number of handlers that have not ended. */
   #runningHandlers = 0
   #failures
+  #retries
   #accepts
+  /** The number of the last delivery that a poll has returned. */
+  #lastDelivery = -1
+  /** @type {Map<string, number>} For each topic that was deleted or emptied, `#lastDelivery` at that time. */
+  #deletedUpTo = new Map()
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #releaseTimer
-  /** Tells `#consume` that a handler is free. */
+  /** Tells `#consume` that a handler is free, a poll has ended, or a retry is due. */
   #wake = () => {}
   /** @type {{ resolve: () => void, reject: (error: Error) => void } | null} */
   #joining = null
@@ -93,6 +102,11 @@ export class ShareRun {
   constructor(parts) {
     this.#parts = parts
     this.#failures = new ShareFailures(parts)
+    this.#retries = new ShareRetries(
+      parts,
+      () => this.#wake(),
+      (error) => this.#fail(error),
+    )
     const { shared, consumer } = parts
     this.#host = new ShareConsumerHost(
       shared.client,
@@ -113,10 +127,12 @@ export class ShareRun {
         // An abandoned iterator never stops its run.
         this.#unwatchPageHide()
         this.#waiting = []
+        this.#retries.end()
         this.#joining?.reject(new KafkaJSNonRetriableError(reason))
       },
     })
     this.#unwatch = shared.watch?.(({ type, group, topic, partition, count, reason }) => {
+      if (type === 'topicDeleted' || type === 'topicEmptied') this.#deletedUpTo.set(topic, this.#lastDelivery)
       if (type === 'deadLettersLost' && group === consumer.groupId)
         parts.log.error(`Dead letters are lost: ${reason}`, { topic, partition, count })
     })
@@ -160,11 +176,22 @@ export class ShareRun {
   /** Gives each record to the handler, at most `concurrency` at a time. */
   async #consume() {
     const { concurrency } = this.#parts.options
-    while (!this.#isStopping) {
-      if (this.#runningHandlers === concurrency) await new Promise((resolve) => (this.#wake = () => resolve(undefined)))
-      else if (this.#waiting.length > 0) this.#parts.handlers.marked(() => this.#work())(undefined)
-      else await this.#refill(concurrency - this.#runningHandlers)
+    /** @type {Promise<void> | null} */
+    let refilling = null
+    const onRefilled = () => {
+      refilling = null
+      this.#wake()
     }
+
+    // Retries begin only during a poll, so that they can't keep new records out.
+    while (!this.#isStopping) {
+      const free = concurrency - this.#runningHandlers
+      if (free > 0 && this.#waiting.length > 0) this.#parts.handlers.marked(() => this.#work())(undefined)
+      else if (free > 0 && !refilling) refilling = this.#refill(free).then(onRefilled)
+      else if (free > 0 && this.#retries.hasDue) this.#waiting = this.#retries.takeDue()
+      else await new Promise((resolve) => (this.#wake = () => resolve(undefined)))
+    }
+    await refilling
     this.#releaseWaiting()
   }
 
@@ -174,13 +201,19 @@ export class ShareRun {
    */
   async #refill(free) {
     clearTimeout(this.#releaseTimer)
+    if (this.#retries.isOutage) await this.#retries.pauseFetching()
+    if (this.#isStopping) return
+
     const reserve = this.#fetchSize(free)
     await this.#poll(reserve, reserve)
     if (this.#isStopping || this.#parts.consumer.maxRecords || this.#waiting.length <= free) return
     this.#releaseTimer = setTimeout(() => {
-      // Releasing a record raises its delivery count, so only records in their first delivery are released.
-      for (const record of this.#waiting) if (record.deliveryCount === 1) this.#acknowledgeSoon(record, RELEASE)
-      this.#waiting = this.#waiting.filter(({ deliveryCount }) => deliveryCount > 1)
+      // Releasing a record raises its delivery count, so only records in their first delivery are released, and none
+      // while records fail.
+      if (this.#retries.isFailing) return
+      const isKept = (/** @type {Delivery} */ { deliveryCount, failed }) => deliveryCount > 1 || failed
+      for (const record of this.#waiting) if (!isKept(record)) this.#acknowledgeSoon(record, RELEASE)
+      this.#waiting = this.#waiting.filter(isKept)
     }, RESERVED_MS)
   }
 
@@ -267,7 +300,9 @@ export class ShareRun {
    */
   #fetchSize(wanted) {
     const { consumer, options } = this.#parts
-    return consumer.maxRecords ?? Math.max(wanted, this.#pace.records(options.concurrency))
+    // A handler that throws at once is not a fast one.
+    const reserve = this.#retries.isFailing ? 0 : this.#pace.records(options.concurrency)
+    return consumer.maxRecords ?? Math.max(wanted, reserve)
   }
 
   /**
@@ -286,20 +321,23 @@ export class ShareRun {
         unpack(bytes, numbers).forEach((message, at) =>
           this.#waiting.push({ topic, partition, message, deliveryCount, delivery: firstDelivery + at }),
         )
+      if (batches.length > 0) this.#lastDelivery = this.#waiting[this.#waiting.length - 1].delivery
       if (needsFetch) this.#pace.fetched(this.#waiting.length + this.#host.waiting())
       events.emit(EVENTS.FETCH, {
         numberOfBatches: batches.length,
         duration: Math.round(performance.now() - startedAt),
         nodeId: -1,
       })
-      if (batches.some(({ deliveryCount }) => deliveryCount > 1)) await this.#failures.warnOfLast([...this.#waiting])
+      if (batches.some(({ deliveryCount }) => deliveryCount > 1))
+        await this.#failures.warnOfLast(this.#waiting.filter(({ failed }) => !failed))
     } catch (error) {
       this.#fail(error)
     }
   }
 
   #releaseWaiting() {
-    for (const record of this.#waiting.splice(0)) this.#acknowledgeSoon(record, RELEASE)
+    for (const record of [...this.#waiting.splice(0), ...this.#retries.end()])
+      this.#acknowledgeSoon(record, RELEASE, record.failed?.error)
   }
 
   /**
@@ -318,6 +356,15 @@ export class ShareRun {
     return lost
   }
 
+  /**
+   * True if a record that has failed is not to be retried: its lock is lost, or a reset has deleted it. The broker
+   * would go on renewing the lock of a deleted record.
+   * @param {Delivery} record
+   */
+  #isGone({ topic, delivery }) {
+    return !this.#host.isLocked(delivery) || delivery <= (this.#deletedUpTo.get(topic) ?? -1)
+  }
+
   /** Handles the waiting records one after the other. */
   async #work() {
     this.#runningHandlers++
@@ -334,16 +381,23 @@ export class ShareRun {
 
     const { eachMessage = () => {} } = this.#parts.options
     for (let record; !this.#isStopping && (record = this.#waiting.shift());) {
-      const { topic, partition, deliveryCount, delivery } = record
+      const { topic, partition, deliveryCount, delivery, failed } = record
+      if (failed && this.#isGone(record)) {
+        this.#host.finish(delivery, RELEASE)
+        continue
+      }
+
       /** @type {number | undefined} */
       let outcome
       /** @type {unknown} */
       let thrown
+      let isRetried = false
       try {
         await this.#parts.handlers.call(eachMessage, {
           topic,
           partition,
           deliveryCount,
+          attempt: (failed?.attempts ?? 0) + 1,
           message: decoded(this.#parts.consumer.decode, record, record.message),
           release: () => {
             outcome = RELEASE
@@ -354,13 +408,17 @@ export class ShareRun {
           renew: () => asking(() => this.#host.acknowledge(delivery, RENEW)),
         })
       } catch (error) {
-        outcome ??= error instanceof RejectError ? REJECT : RELEASE
+        if (error instanceof RejectError) outcome ??= REJECT
+        if (this.#isStopping) outcome ??= RELEASE
+        isRetried = outcome === undefined
         thrown = error
         this.#logHandlerError(record, error)
       }
 
       if (++untimed >= stride) recordTiming()
-      if (outcome) this.#acknowledgeSoon(record, outcome, thrown)
+      if (!isRetried) this.#retries.settled()
+      if (isRetried) this.#retries.add(record, thrown)
+      else if (outcome) this.#acknowledgeSoon(record, outcome, thrown)
       else this.#accepts.add(delivery, now)
 
       const pause = untimed === 0 && this.#waiting.length > 0 && breakIfDue(now)

@@ -69,9 +69,7 @@ export class ShareConsumer {
    */
   constructor(shared, given) {
     const options = check(given ?? {}, OPTIONS)
-    shared.warnOfIgnored('shareConsumer', given, {
-      retry: "the group's share.delivery.count.limit decides how often a record is delivered",
-    })
+    const retry = retryOptions({ ...shared.retry, ...options.retry })
     this.#warnOfIgnored = shared.warnOfIgnored
     this.#signal = options.signal
     this.#log = shared.log.namespace('ShareConsumer')
@@ -100,11 +98,12 @@ export class ShareConsumer {
           handlers: this.#handlers,
           consumer: options,
           options: run,
+          retry,
           crashed,
         })
       },
       groupId: options.groupId,
-      retry: retryOptions({ ...shared.retry, ...options.retry }),
+      retry,
       patience: 2 * shared.client.requestTimeoutMs,
       closed: shared.closed,
       signal: options.signal,
