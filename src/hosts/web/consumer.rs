@@ -66,7 +66,11 @@ impl ConsumerHost {
         };
 
         let concurrency: Option<usize> = field(config, "concurrency")?;
+        let has_group = options.group_id.is_some();
         let mut consumer = Consumer::new(options);
+        if !has_group {
+            consumer.set_software(tabmq_broker::GROUPLESS_SOFTWARE);
+        }
         consumer.set_concurrency(concurrency.unwrap_or(1));
         if field::<Option<bool>>(config, "pacedBatches")? == Some(true) {
             consumer.pace_batches();

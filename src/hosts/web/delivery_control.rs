@@ -8,7 +8,7 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen_futures::future_to_promise;
 
-use tabmq_base::types::TopicPartition;
+use tabmq_base::types::{TopicName, TopicPartition};
 use tabmq_client::{Consumer, ConsumerNotice, DeliveryControl};
 use tabmq_protocol::error::wire_name;
 
@@ -32,6 +32,15 @@ pub fn await_starts(host: &ConsumerHost, wait_ms: u32) -> Promise {
     let start = move |consumer: &mut Consumer, now, id| consumer.await_starts(now, id, ms(wait_ms));
     let call = Rc::clone(&host.engine).call_with(start);
     future_to_promise(async move { call.await.map(|_| JsValue::UNDEFINED) })
+}
+
+/// The id of the topic that the consumer reads under this name.
+#[cfg_attr(feature = "app", wasm_bindgen(js_name = consumedTopicId, js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = consumedTopicId))]
+pub fn consumed_topic_id(host: &ConsumerHost, topic: &str) -> Option<String> {
+    let consumer = host.engine.machine.borrow();
+    let id = consumer.topic_id(&TopicName::from(topic))?;
+    Some(id.to_string())
 }
 
 /// Pauses a partition before a retry.

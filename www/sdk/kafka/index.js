@@ -9,6 +9,7 @@ export {
   KEEP,
   PartitionAssigners,
   letterTopicOf,
+  localReaders,
   watchRebalances,
   withPromptCommits,
 } from './consumer/index.js'

@@ -11,7 +11,7 @@ import {
 } from '../base/index.js'
 import { closingForMany, nextTask, sleep, within } from '../platform/index.js'
 import { Admin, topicIdOf } from './admin/index.js'
-import { Consumer, decoder } from './consumer/index.js'
+import { Consumer, decoder, localReaders } from './consumer/index.js'
 
 /**
  * The longest pause between two polls of the consumer's positions, in ms. Polling is needed because no event reports
@@ -99,8 +99,19 @@ export class Table {
       if (isDeleted || (event.type === 'topicCreated' && !this.#isReading)) this.#checkTopicId()
     })
 
+    /** @type {import('./consumer/local-readers.js').LocalReader} */
+    const asReader = {
+      clientId: shared.client.clientId,
+      topic: this.#topic,
+      readCommitted: true,
+      follows: (topicId) => this.#shows(topicId ?? null),
+      position: (partition) => (this.#reader ? Consumer.position(this.#reader.consumer, this.#topic, partition) : -1),
+    }
+    localReaders(shared.closed).add(asReader)
+
     const onAbort = () => this.#end(signal?.reason)
     this.#unlisten = () => {
+      localReaders(shared.closed).delete(asReader)
       unwatch?.()
       signal?.removeEventListener('abort', onAbort)
     }
@@ -158,6 +169,16 @@ export class Table {
         await sleep(POLL_MS, waiting)
       }
     }
+  }
+
+  /**
+   * True if the rows are those of the topic with this id, and the listeners have got them.
+   * @param {string | null} topicId
+   */
+  #shows(topicId) {
+    const reader = this.#reader
+    const isLoaded = reader?.topicId === topicId && !reader.ending.signal.aborted && this.#rows === reader.rows
+    return isLoaded && !this.#isNotificationDue
   }
 
   get #isReading() {

@@ -1,7 +1,7 @@
 //! What a consumer offers to a host that runs a program's handlers in turns.
 
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::TopicPartition;
+use tabmq_base::types::{TopicName, TopicPartition, Uuid};
 
 use super::super::CallId;
 use super::{Consumer, ConsumerNotice, ConsumerReply};
@@ -21,6 +21,12 @@ pub trait DeliveryControl {
     /// records, instead of at the end of the interval. It is for the times when somebody waits for
     /// the commit.
     fn set_prompt_commits(&mut self, is_prompt: bool);
+
+    /// Gives a new consumer another software name in ApiVersions than `tabmq`.
+    fn set_software(&mut self, name: &'static str);
+
+    /// The id of the topic to which the positions under this name belong.
+    fn topic_id(&self, topic: &TopicName) -> Option<Uuid>;
 
     /// Makes a new consumer keep the start positions that an earlier one has chosen.
     fn keep_starts_of(&mut self, earlier: &Self);
@@ -55,6 +61,14 @@ impl DeliveryControl for Consumer {
 
     fn pace_batches(&mut self) {
         self.deliveries.demand.is_paced = true;
+    }
+
+    fn set_software(&mut self, name: &'static str) {
+        self.net.software = name;
+    }
+
+    fn topic_id(&self, topic: &TopicName) -> Option<Uuid> {
+        self.start_positions.topic_id(topic)
     }
 
     fn set_prompt_commits(&mut self, is_prompt: bool) {

@@ -51,6 +51,10 @@ struct SeenTopic {
 }
 
 impl StartPositions {
+    pub fn topic_id(&self, topic: &TopicName) -> Option<Uuid> {
+        self.topics.get(topic).map(|seen| seen.id)
+    }
+
     /// Forgets a start at or below an offset that the group has committed.
     pub fn committed(&mut self, tp: &TopicPartition, offset: i64) {
         if self.chosen.get(tp).is_some_and(|start| *start <= offset) {

@@ -132,6 +132,8 @@ pub enum NetOutput {
 pub struct Net {
     wire: Wire,
     client_id: String,
+    /// The name of the client's library in ApiVersions (KIP-511).
+    pub(crate) software: &'static str,
     bootstrap: Vec<Address>,
     timeouts: Timeouts,
     /// Seeds the jitter of backoffs. It is made from the client id and the times of all responses,
@@ -206,6 +208,7 @@ impl Net {
                 .fold(0, |salt, byte| Rng::new(salt ^ u64::from(byte)).next_u64()),
             skew: Skew::default(),
             client_id,
+            software: "tabmq",
             bootstrap,
             timeouts: Timeouts::new(request_timeout),
             features: Features::default(),
@@ -325,7 +328,7 @@ impl Net {
             now,
             from,
             Lane::Meta,
-            api_versions(),
+            api_versions(self.software),
             FEATURES_VERSION,
             self.timeouts.request,
         );
@@ -466,7 +469,7 @@ impl Net {
             now,
             conn,
             None,
-            api_versions(),
+            api_versions(self.software),
             FEATURES_VERSION,
             self.timeouts.request,
         );
@@ -551,7 +554,14 @@ impl Net {
         let refused = ErrorCode::UnsupportedVersion.code().to_be_bytes();
         if flight.tag.is_none() && flight.version > 0 && frame.get(4..6) == Some(&refused[..]) {
             connection.in_flight.pop_front();
-            self.write(now, conn, None, api_versions(), 0, flight.timeout);
+            self.write(
+                now,
+                conn,
+                None,
+                api_versions(self.software),
+                0,
+                flight.timeout,
+            );
             return Some(());
         }
 

@@ -129,9 +129,9 @@ impl Versions {
 }
 
 /// The first request of a connection.
-pub(super) fn api_versions() -> Request {
+pub(super) fn api_versions(software: &'static str) -> Request {
     ApiVersionsRequest::default()
-        .with_client_software_name(StrBytes::from_static_str("tabmq"))
+        .with_client_software_name(StrBytes::from_static_str(software))
         .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")))
         .into()
 }

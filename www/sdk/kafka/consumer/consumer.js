@@ -31,6 +31,7 @@ import { decoder } from './decoding.js'
 import { EVENTS } from './events.js'
 import { Handlers } from './handlers.js'
 import { RunLifecycle } from './lifecycle.js'
+import { localReaders } from './local-readers.js'
 import { Failures } from './on-failure.js'
 import { ConsumerRun } from './run.js'
 import { beginnings, checkFrom, isFromStart } from './start-offsets.js'
@@ -151,6 +152,7 @@ export class Consumer {
     this.#events = new ClientEvents(EVENTS, this.#log)
     this.#runs = new RunLifecycle({
       make: (options, crashed, isRestart) => this.#make(options, crashed, isRestart),
+      ...(groupId === undefined && { onActive: this.#asLocalReader(topicOf(topic)) }),
       groupId,
       retry: options.retry,
       patience: options.rebalanceTimeout + shared.client.requestTimeoutMs,
@@ -166,6 +168,24 @@ export class Consumer {
       // The Rust consumer still commits a record that is finished a few seconds later.
       patienceMs: shared.client.requestTimeoutMs,
     })
+  }
+
+  /**
+   * Returns the function that shows this consumer to `drained`, or hides it.
+   * @param {string} topic
+   */
+  #asLocalReader(topic) {
+    const { isolationLevel, readUncommitted } = this.#options
+    const readers = localReaders(this.#shared.closed)
+    /** @type {import('./local-readers.js').LocalReader} */
+    const reader = {
+      clientId: this.#shared.client.clientId,
+      topic,
+      readCommitted: isolationLevel ? isolationLevel === 'read_committed' : !readUncommitted,
+      follows: (topicId) => topicId === undefined || topicId === this.#runs.current?.topicId(topic),
+      position: (partition) => Consumer.position(this, topic, partition),
+    }
+    return (/** @type {boolean} */ isActive) => void (isActive ? readers.add(reader) : readers.delete(reader))
   }
 
   /** Does nothing: connections open when they are needed. Programs for kafkajs call this first. */

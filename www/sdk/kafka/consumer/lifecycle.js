@@ -34,6 +34,7 @@ export const startedLate = (timeoutText, lastError) =>
  * @typedef {Object} Parts
  * @property {(options: Options, crashed: (error: any) => void, isRestart: boolean) => Run} make makes a run; it calls
  *   `crashed` when it can't continue
+ * @property {(isActive: boolean) => void} [onActive] gets true with each run, and false when no restart follows one
  * @property {string | undefined} groupId
  * @property {ReturnType<typeof import('../common/retry.js').retryOptions>} retry
  * @property {number} patience how long a run may take to get its first assignment, in ms
@@ -59,6 +60,8 @@ export class RunLifecycle {
   #restartTimer
   /** The number of calls of `stop`. A start that finds it changed after an `await` has been cancelled. */
   #stopCount = 0
+  /** True from a crash until the restart, or until it is clear that there will be none. */
+  #mayRestart = false
   /** True while the listeners of DISCONNECT run. */
   #isEmittingDisconnect = false
   #onAbort = () => {
@@ -116,6 +119,7 @@ export class RunLifecycle {
     const crashed = (/** @type {unknown} */ error) => void this.#crashed(run, options, error)
     const run = this.#parts.make(options, crashed, isRestart)
     this.current = run
+    this.#parts.onActive?.(true)
 
     // The listener is there only during a run, because a program may use one signal for many consumers in turn.
     signal?.addEventListener('abort', this.#onAbort)
@@ -175,6 +179,7 @@ export class RunLifecycle {
       error.name === 'KafkaJSNumberOfRetriesExceeded' || (error.retriable === true && isRecoverable(error))
 
     const disconnected = this.disconnect()
+    this.#mayRestart = true
     const stops = this.#stopCount
     await disconnected
 
@@ -182,7 +187,10 @@ export class RunLifecycle {
     // The program may stop the consumer meanwhile, and so may a listener of the crash.
     const restarts = () => wanted && this.#stopCount === stops
     events.emit(EVENTS.CRASH, { error, groupId, restart: restarts() })
-    if (!restarts()) return
+    if (!restarts()) {
+      this.#mayRestart = false
+      return this.#parts.onActive?.(this.current !== null)
+    }
 
     const pause = run.owedPause ? retry.initialRetryTime : (error.retryTime ?? retry.initialRetryTime)
     log.warn(`The consumer starts again in ${pause} ms`, { groupId })
@@ -194,10 +202,12 @@ export class RunLifecycle {
 
   async stop() {
     this.#stopCount++
+    this.#mayRestart = false
     clearTimeout(this.#restartTimer)
     this.#parts.signal?.removeEventListener('abort', this.#onAbort)
     if (this.current) this.#stopping ??= this.#stop(this.current)
     await this.#stopping
+    this.#parts.onActive?.(this.current !== null || this.#mayRestart)
   }
 
   /** @param {Run} run */

@@ -3,6 +3,7 @@
 import {
   ConsumerHost,
   awaitStarts,
+  consumedTopicId,
   keepStarts,
   refreshMetadata,
   setPromptCommits,
@@ -370,6 +371,11 @@ export class ConsumerRun {
   /** @param {string} topic @param {number} partition */
   position(topic, partition) {
     return this.#host.position(topic, partition)
+  }
+
+  /** @param {string} topic */
+  topicId(topic) {
+    return consumedTopicId(this.#host, topic)
   }
 
   /** @type {Member['readerOf']} */
