@@ -1,6 +1,6 @@
 // The commits that a program asks for: by a call, or with `autoCommitThreshold`. The Rust consumer makes those of
 // `autoCommitInterval` by itself.
-import { listOf, offsetOf } from '../../base/index.js'
+import { OFFSET_RESULT_FIELDS, listOf, offsetOf, withOnly } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 
 /**
@@ -60,7 +60,7 @@ export class Commits {
    * @param {{ topics: TopicOffsets[] }} [offsets]
    */
   async commitIfNecessary(offsets) {
-    if (offsets) return this.commit(toOffsetRows(offsets.topics))
+    if (offsets) return this.commit(toOffsetRows(withOnly(offsets, ['topics']).topics))
 
     const { autoCommitInterval = Infinity } = this.#parts.options
     if (this.#isAtThreshold || performance.now() >= this.#committedAt + autoCommitInterval) await this.#commitResolved()
@@ -113,12 +113,13 @@ export class Commits {
  * @returns {Offset[]}
  */
 function toOffsetRows(topics) {
-  return listOf(topics, 'topics').flatMap(({ topic, partitions }) =>
-    listOf(partitions, 'partitions').map(
-      ({ partition, offset, metadata }) =>
-        /** @type {Offset} */ ([topic, partition, offsetOf(offset), metadata ?? undefined]),
-    ),
-  )
+  return listOf(topics, 'topics').flatMap((ofTopic) => {
+    const { topic, partitions } = withOnly(ofTopic, ['topic', 'partitions'])
+    return listOf(partitions, 'partitions').map((entry) => {
+      const { partition, offset, metadata } = withOnly(entry, ['partition', 'offset', 'metadata'], OFFSET_RESULT_FIELDS)
+      return /** @type {Offset} */ ([topic, partition, offsetOf(offset), metadata ?? undefined])
+    })
+  })
 }
 
 /**

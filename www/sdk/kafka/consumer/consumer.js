@@ -5,12 +5,14 @@ import {
   DAY_MS,
   JOURNAL_TOPIC,
   KafkaJSNonRetriableError,
+  OFFSET_RESULT_FIELDS,
   TabmqOptionError,
   abortSignal,
   anything,
   by,
   check,
   checkGroupId,
+  checkLength,
   flag,
   func,
   givenPartitionOf,
@@ -21,6 +23,7 @@ import {
   tagOf,
   topicOf,
   whole,
+  withOnly,
 } from '../../base/index.js'
 import { asking, endWith } from '../../platform/index.js'
 import { ClientEvents, NETWORK_OPTIONS, allBecause, retryOptions } from '../common/index.js'
@@ -76,6 +79,8 @@ const OPTIONS = {
   deadLetterTopic: anything,
   signal: abortSignal,
 }
+
+const PLACE_FIELDS = ['topic', 'partition', 'offset']
 
 const RUN = {
   eachMessage: by(func, undefined),
@@ -210,6 +215,7 @@ export class Consumer {
     const asked = topics ?? (topic === undefined ? [] : [topic])
     if (!Array.isArray(asked) || asked.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names or regular expressions')
+    checkLength(asked.length, 'topics')
     const patterns = asked.filter((one) => tagOf(one) === 'RegExp')
     const names = asked.filter((one) => !patterns.includes(one)).map((name) => topicOf(name))
     if (patterns.length > 0) {
@@ -348,15 +354,21 @@ export class Consumer {
    * @type {Api['seek']}
    */
   seek(given) {
-    // Programs pass on what an admin has returned, with fields such as `metadata` and `high`.
-    const { topic, partition, offset } = given ?? {}
+    const { topic, partition, offset } = withOnly(given ?? {}, PLACE_FIELDS, OFFSET_RESULT_FIELDS)
     const place = [topicOf(topic), givenPartitionOf(partition), offsetOf(offset, 'offset', { special: true })]
     this.#running().seek(.../** @type {[string, number, number]} */ (place))
   }
 
   /** Each offset is the next one to read. @type {Api['commitOffsets']} */
   async commitOffsets(offsets = []) {
-    const checked = listOf(offsets, 'offsets').map(({ topic, partition, offset, metadata = null }) => {
+    checkLength(listOf(offsets, 'offsets').length, 'offsets')
+    const checked = offsets.map((entry) => {
+      const {
+        topic,
+        partition,
+        offset,
+        metadata = null,
+      } = withOnly(entry, [...PLACE_FIELDS, 'metadata'], OFFSET_RESULT_FIELDS)
       if (metadata !== null && typeof metadata !== 'string')
         throw new TabmqOptionError('metadata', 'must be a text or null')
       return /** @type {[string, number, number, string?]} */ ([
@@ -441,7 +453,8 @@ function ignoredOptions({ groupId, groupProtocol, isolationLevel }) {
 
 /** Checks the topics of pause and resume. @param {{ topic: string, partitions?: number[] }[]} topics */
 function places(topics) {
-  return listOf(topics, 'topics').map(({ topic, partitions }) => {
+  return listOf(topics, 'topics').map((entry) => {
+    const { topic, partitions } = withOnly(entry, ['topic', 'partitions'])
     if (partitions !== undefined && !Array.isArray(partitions))
       throw new TabmqOptionError('partitions', 'must be a list')
     return { topic: topicOf(topic), partitions: partitions?.map((partition) => partitionOf(partition, 'partitions')) }

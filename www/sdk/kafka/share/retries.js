@@ -1,5 +1,5 @@
-// The records whose handler has thrown. A release would use up one of a record's few deliveries, so the member keeps its
-// lock, which the Rust client renews, and tries the record again after a pause.
+// The records whose handler has thrown. A release would use up one of a record's few deliveries, so the member keeps
+// its lock, which the Rust client renews, and tries the record again after a pause.
 import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded, messageOf } from '../../base/index.js'
 import { sleep } from '../../platform/index.js'
 import { Backoff } from '../common/index.js'

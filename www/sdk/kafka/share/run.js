@@ -10,6 +10,7 @@ import {
   coded,
   groupError,
   messageOf,
+  refuseOptions,
   typed,
 } from '../../base/index.js'
 import { asking, endWith, whileOpen, within } from '../../platform/index.js'
@@ -399,10 +400,12 @@ export class ShareRun {
           deliveryCount,
           attempt: (failed?.attempts ?? 0) + 1,
           message: decoded(this.#parts.consumer.decode, record, record.message),
-          release: () => {
+          release: (/** @type {unknown} */ options) => {
+            refuseOptions(options)
             outcome = RELEASE
           },
-          reject: () => {
+          reject: (/** @type {unknown} */ options) => {
+            refuseOptions(options)
             outcome = REJECT
           },
           renew: () => asking(() => this.#host.acknowledge(delivery, RENEW)),

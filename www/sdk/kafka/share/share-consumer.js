@@ -8,6 +8,7 @@ import {
   by,
   check,
   checkGroupId,
+  checkLength,
   flag,
   func,
   text,
@@ -128,6 +129,7 @@ export class ShareConsumer {
     const requested = topics ?? (topic === undefined ? [] : [topic])
     if (!Array.isArray(requested) || requested.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names')
+    checkLength(requested.length, 'topics')
     for (const name of requested.map((one) => topicOf(one))) this.#topics.add(name)
     this.#fromBeginning ||= fromBeginning
   }
