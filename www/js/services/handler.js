@@ -44,8 +44,6 @@ export class Handler {
 
   /** @type {{ error: HandlerError, until: number } | null} */
   #lastError = null
-  /** @type {HandlerError | undefined} */
-  #warning
   #stateChars = 0
 
   /**
@@ -105,12 +103,6 @@ export class Handler {
     return this.#text && this.#store.failure()
   }
 
-  /** Names the options that `send` has ignored, as a sentence; otherwise ''. */
-  get warning() {
-    const { message: names, line } = this.#warning ?? {}
-    return names === undefined ? '' : t(line ? 'handler.ignoresAt' : 'handler.ignores', { names, line: String(line) })
-  }
-
   /**
    * Replaces the handler's source text. Without a text, the service has no handler.
    * @param {string} [text]
@@ -119,7 +111,6 @@ export class Handler {
     if (text === this.#text) return
     this.#text = text
     this.#lastError = null
-    this.#warning = undefined
     this.delays = []
     this.#restart()
   }
@@ -253,8 +244,7 @@ export class Handler {
    * @type {(call: Call | undefined, answer: import('./sandbox.js').Answer) => Decision}
    */
   #applyAnswer(call, answer) {
-    const { sends, changes, error, warning } = answer
-    this.#warning ??= warning
+    const { sends, changes, error } = answer
 
     if (call && error?.kind !== 'syntax')
       noteHandled(call, {

@@ -10,10 +10,10 @@ await addTexts('services')
 /**
  * @typedef {import('./types.js').Call} Call
  * @typedef {import('./types.js').HandlerError} HandlerError
- * @typedef {{ sends: import('./types.js').Send[], changes: [string, string | null][], error: HandlerError | null,
- *   warning?: HandlerError }} Answer warning: its `message` names the options that `send` doesn't know
- * @typedef {Pick<Answer, 'sends' | 'changes'> & { fault?: Fault, unknown?: Fault, isLast?: boolean }} Reply an answer
- *   as the worker sends it
+ * @typedef {{ sends: import('./types.js').Send[], changes: [string, string | null][], error: HandlerError | null
+ *   }} Answer
+ * @typedef {Pick<Answer, 'sends' | 'changes'> & { fault?: Fault, isLast?: boolean }} Reply an answer as the
+ *   worker sends it
  * @typedef {object} Question
  * @property {Call[]} calls
  * @property {[string, string][]} known
@@ -24,8 +24,8 @@ await addTexts('services')
  * @typedef {import('./types.js').Status['delays']} Delays
  * @typedef {{ key?: string | null, routingKey?: string | null, delay?: unknown, headers?: unknown }} Options of `send`
  * @typedef {object} Fault
- * @property {'thrown' | 'output' | 'key' | 'state' | 'async' | 'sends' | 'late' | 'options' | 'json' | 'body' |
- *   'delay' | 'delays' | 'delayed' | 'stomp' | 'headers' | 'headersSize' | 'reserved'} kind
+ * @property {'thrown' | 'output' | 'key' | 'state' | 'async' | 'sends' | 'late' | 'options' | 'unknown' | 'json' |
+ *   'body' | 'delay' | 'delays' | 'delayed' | 'stomp' | 'headers' | 'headersSize' | 'reserved'} kind
  * @property {string} detail
  * @property {string} stack
  */
@@ -225,7 +225,7 @@ function serve(scope, handle, max) {
       const unknown = Object.keys(ownOptions).filter(
         (name) => !['key', 'routingKey', 'delay', 'headers'].includes(name),
       )
-      if (unknown.length) answer.unknown ??= faultOf(new Refusal('options', unknown.join(', ')))
+      if (unknown.length) throw new Refusal('unknown', unknown.join(', '))
       const headers = headersOf(ownOptions.headers, reserved)
       if (call.broker === 'activemq') checkForStomp(key, headers)
       const delay = delayOf(ownOptions.delay, output, delays)
@@ -322,10 +322,8 @@ export class Sandbox {
     this.#worker.onmessage = ({ data }) => {
       if (data === 'started') this.#hasStarted = true
       else if (data?.late) failedLate(this.#errorOf(data.late))
-      else if (data?.sends && !this.isEnded) {
-        const warning = data.unknown && this.#errorOf({ ...data.unknown, kind: 'thrown' })
-        this.#answer({ ...data, warning, error: data.fault ? this.#errorOf(data.fault) : null }, data.isLast)
-      }
+      else if (data?.sends && !this.isEnded)
+        this.#answer({ ...data, error: data.fault ? this.#errorOf(data.fault) : null }, data.isLast)
     }
 
     this.#worker.onerror = (event) => {

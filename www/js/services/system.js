@@ -273,7 +273,6 @@ export class System {
       isFinished: instances.every(({ isFinished }) => isFinished),
       needsConsent: handler.needsConsent,
       handlerError: handler.error,
-      warning: handler.warning,
       delays: [...handler.delays],
       inputs: service.inputs.map((_, at) => tally.flow('inputs', at)),
       outputs: service.outputs.map((_, at) => tally.flow('outputs', at)),

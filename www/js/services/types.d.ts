@@ -288,8 +288,6 @@ export interface Status {
   needsConsent: boolean
   /** The latest one. It goes away when the text changes, or after ten seconds if the last call has succeeded. */
   handlerError: HandlerError | null
-  /** A sentence about options that `send` doesn't know, until the handler's text changes; otherwise ''. */
-  warning: string
   /** Those that its handler has used since it was changed or loaded. `output` is an alias. */
   delays: { output: string; ms: number }[]
   /** The messages that it has finished with, and that it has stored, in the order of the service's lists. */

@@ -19,9 +19,9 @@ function sourceOf(broker, delay, isFirst) {
   const inputs = [{ name: 'timed-in' }]
   const outputs = [{ name: 'timed-out' }]
   const handler = `if (message.attempt === 1) throw new Error('not yet')
-    for (const wrong of [{ delay: -1 }, { delay: '5' }, { headers: { traceparent: 'x' } }, { headers: { a: {} } }])
+    for (const wrong of [{ dely: 5 }, { delay: -1 }, { delay: '5' }, { headers: { traceparent: 'x' } }, { headers: { a: {} } }])
       try { send('timed-out', 'wrong', wrong) } catch {}
-    send('timed-out', 'late', { delay: ${delay}, headers: { delay: ${delay}, none: null }, priority: 1 })
+    send('timed-out', 'late', { delay: ${delay}, headers: { delay: ${delay}, none: null } })
     send('timed-out', 'now')`
   const services = [
     { name: 'once', outputs: inputs, count: 1, key: 'Ann', running: isFirst },
@@ -43,7 +43,6 @@ export async function checkDelays(t, broker, env) {
   const first = await runProgram(t, sourceOf(broker, 4000, true), env)
   await first.prints('printer received now')
   await first.kill()
-  assert.match(first.printed.err, /send ignores the option priority/)
   const second = await runProgram(t, sourceOf(broker, 1500, false), env)
   const printed = (/** @type {string} */ wanted) =>
     (second.printed.out.match(/^{.*}$/gm) ?? []).map((line) => JSON.parse(line)).filter(({ text }) => text === wanted)

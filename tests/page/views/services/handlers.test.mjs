@@ -228,13 +228,13 @@ test('what a handler gets wrong fails its attempt', { timeout: 120_000 }, async 
   })
 })
 
-test('the starting points tell sends and times apart, and send warns of an option', { timeout: 120_000 }, async (t) => {
+test('the starting points tell sends and times apart, and send refuses a typo', { timeout: 120_000 }, async (t) => {
   const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
   const system = services(page)
   const orders = [{ name: 'orders' }]
   const replies = [{ name: 'replies' }]
   const steps = `state.whole = Object.keys(message)
-    send('replies', 'paid', { priority: 1 })
+    send('replies', 'paid')
     send('replies', 'no stock')
     message.mine = 1
     message.timestamp = 5
@@ -254,12 +254,19 @@ test('the starting points tell sends and times apart, and send warns of an optio
   await becomes(async () => (await system.status('saga')).inputs[0].total, 4)
   const state = await stateOf(system, 'saga')
   assert.deepEqual([state.paid, state['no stock']], [1, 1])
-  assert.match((await system.status('steps')).warning, /^In line 2, send ignores priority\./)
   assert.deepEqual((await stateOf(system, 'steps')).whole, ['id', 'key', 'text', 'routingKey', 'json'])
   assert.match((await stateOf(system, 'steps')).assigned, /,"mine":1,"timestamp":5}$/)
   const [start, count] = await until('it is counted', async () => Object.entries(await stateOf(system, 'windows'))[0])
   assert.deepEqual([Date.parse(start) % 10_000, count], [0, 1])
   assert.ok(Date.parse(start) > began - 10_000 && Date.parse(start) <= Date.now())
+
+  const typo = "send('replies', 'early', { dely: 1000 })"
+  await system.put({ name: 'typo', inputs: [{ name: 'plans' }], outputs: replies, handler: typo })
+  await system.allow('typo')
+  await system.put({ name: 'planner', outputs: [{ name: 'plans' }], count: 1 })
+  const error = await until('the handler fails', async () => (await system.status('typo')).handlerError)
+  assert.deepEqual([error.line, error.message.split('.')[0]], [1, 'send has no option dely'])
+  assert.equal((await system.status('typo')).outputs[0].total, 0)
 })
 
 test('delayed messages that fail hold up no others', { timeout: 120_000 }, async (t) => {

@@ -268,7 +268,7 @@ test(
     const handler = `
     if (input === 'check') return void delete state[message.text]
     state[message.text] = 'open'
-    send('check', message.text, { delay: 2000, priority: 1, headers: { tries: 1 } })`
+    send('check', message.text, { delay: 2000, headers: { tries: 1 } })`
     const services = [{ name: 'shop', inputs: topic('orders', 'check'), outputs: topic('check'), handler }]
     const page = await openSystem(t, services, { width: 390, height: 700 })
     const delayed = 'shop sent a message to delay.2s.to.check, to wait for 2 sec.'
@@ -300,7 +300,6 @@ test(
         /^Got <b>tea<.b> with headers tries: 1 Sent nothing state <b>tea<.b> "open" → \(none\)$/,
       )
       await says(page, broker === 'activemq' ? '[data-scheduled]' : '.map-drawing', new RegExp(how))
-      await says(page, `${card('service:shop')} [data-line=warning]`, /unknown option/)
       for (let step = steps.length; step > 2; step--) await page.click('.map-walk [data-do=back]')
       await says(
         page,

@@ -97,7 +97,6 @@ export default {
   'map.groups': 'groups',
   'map.waiting': 'waiting',
   'map.scheduled': 'Scheduled on the whole broker: {count}',
-  'map.warning': 'unknown option',
   'map.hasHandler': 'It has a handler.',
   'map.delay.kind.topic': 'delay topic',
   'map.delay.kind.queue': 'waiting queue',

@@ -95,7 +95,6 @@ export default {
   'map.groups': '그룹',
   'map.waiting': '대기',
   'map.scheduled': '브로커 전체의 예약 메시지: {count}개',
-  'map.warning': '알 수 없는 옵션',
   'map.hasHandler': '핸들러가 있습니다.',
   'map.delay.kind.topic': '지연 토픽',
   'map.delay.kind.queue': '대기 큐',

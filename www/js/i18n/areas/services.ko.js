@@ -63,9 +63,7 @@ export default {
     'headers는 값이 텍스트, 숫자, 불리언인 객체여야 하고 NUL 문자를 담을 수 없습니다. 이름은 1~{max}바이트입니다.',
   'handler.error.headersSize': '메시지의 헤더는 최대 {headers}개, 모두 합쳐 {max}바이트입니다.',
   'handler.error.reserved': '“{name}” 헤더는 이 브로커나 tabmq가 씁니다. 다른 이름을 고르세요.',
-  'handler.ignores': 'send가 {names} 옵션을 무시합니다. 쓸 수 있는 옵션은 key, routingKey, delay, headers입니다.',
-  'handler.ignoresAt':
-    '{line}번째 줄에서 send가 {names} 옵션을 무시합니다. 쓸 수 있는 옵션은 key, routingKey, delay, headers입니다.',
+  'handler.error.unknown': 'send에는 {name} 옵션이 없습니다. 쓸 수 있는 옵션은 key, routingKey, delay, headers입니다.',
   'handler.error.json': '{name} 타입의 값은 JSON에 담을 수 없습니다. 배열이나 일반 객체를 쓰세요.',
   'handler.error.body': '메시지는 최대 {max}바이트입니다.',
   'handler.error.endless': '{seconds}초 안에 끝나지 않았습니다.',

@@ -39,7 +39,6 @@ export function handlerPanel(services, { name, own, status }) {
   </button>`
   return html`<section class="map-handler">
     ${error ? html`<p class="bad" data-error>${failure} <code>${clipped(line ?? '', CELL_CHARS)}</code></p>` : ''}
-    ${status.warning ? html`<p class="warn" data-warning>${status.warning}</p>` : ''}
     <pre class="map-code" tabindex="0" role="group" aria-label=${t('map.handler')}><code>${own.handler}</code></pre>
     <p class="hint">
       ${t('map.stateKeys', { count: rows.length })}

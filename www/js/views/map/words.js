@@ -38,8 +38,6 @@ export function linesOf({ idle, losses, status, groups, figures = [] }) {
     lines.push({ name: 'idle', label: t('map.idle'), value: number(idle), tone: 'warn', title: t('map.idleWhy') })
   if (groups)
     lines.push({ name: 'groups', label: t('map.groups'), value: number(groups.length), title: groups.join(', ') })
-  if (status?.warning)
-    lines.push({ name: 'warning', label: t('map.warning'), value: '', tone: 'warn', title: status.warning })
   if (status?.needsConsent)
     lines.push({ name: 'consent', label: t('map.handler'), value: t('map.handlerWaits'), tone: 'warn' })
   if (status?.handlerError) {
@@ -101,13 +99,11 @@ export function finding(graph) {
   if (failed) return html`${named(failed)}: ${failed.status?.failure}`
 
   const ambiguous = nodes.find(({ isAmbiguous }) => isAmbiguous)
-  const warned = nodes.find(({ status }) => status?.warning)
   const waiting = nodes.find(({ delayMs, backlog, rate }) => delayMs && (backlog?.count || rate))
   const delaying = waiting ? howItWaits(waiting) : graph.scheduled && t('map.delay.how.activemq')
   return (
     following(nodes) ||
     worstLoss(nodes, ({ isRising }) => isRising) ||
-    (warned && html`${named(warned)}: ${warned.status?.warning}`) ||
     backlogFinding(delaying ? undefined : nodes.find(isUnread), edges) ||
     worstLoss(nodes, (_, { ins, outs }) => ins.length || outs.length) ||
     delaying ||

@@ -80,7 +80,7 @@ export function handlerView(form, editor, { isOpen, isForeign, status, ...names 
     form.set('handler', text)
   }
   const outputs = names.outputs.map((name) => js(name)).join(' | ') || 'output'
-  const trouble = isForeign ? t('handler.consent') : (status?.handlerError && status.failure) || status?.warning
+  const trouble = isForeign ? t('handler.consent') : status?.handlerError && status.failure
   return html`<details class="service-part service-handler" data-more="handler" ${openWhen(isOpen)} @toggle=${reveal}>
     <summary>${t('handler.title')}</summary>
     <div class="field select">

@@ -13,7 +13,7 @@ export const HASH = [
 /** @param {Broker} broker */
 export const deciding = (broker) => [
   '// Runs a handler. Returns what it sends, or null if it throws. Its state is in memory, and ends with this program.',
-  "function decide({ handle, state, outputs, delays, ignored }, input, text, headers, { key, routingKey = '', ...facts }) {",
+  "function decide({ handle, state, outputs, delays }, input, text, headers, { key, routingKey = '', ...facts }) {",
   '  const sends = []',
   '  let hasReturned = false',
   '  function send(output, body = text, options = {}) {',
@@ -21,8 +21,8 @@ export const deciding = (broker) => [
   "    if (typeof options !== 'object' || [options.key, options.routingKey].some((one) => Object(one) === one))",
   "      throw new Error('The third argument of send must be an object with texts or numbers')",
   "    if (!outputs.includes(output)) throw new Error('The service has no output ' + output)",
-  "    for (const name of Object.keys(options).filter((one) => !['key', 'routingKey', 'delay', 'headers'].includes(one)))",
-  "      if (ignored.size < ignored.add(name).size) console.warn('send ignores the option ' + name)",
+  '    for (const name of Object.keys(options))',
+  "      if (!['key', 'routingKey', 'delay', 'headers'].includes(name)) throw new Error('send has no option ' + name)",
   '    sends.push({',
   '      output,',
   '      index: sends.filter((one) => one.output === output).length,',

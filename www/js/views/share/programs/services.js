@@ -139,7 +139,7 @@ export class Services {
     const own = `handler${this.#handlers.length + 1}`
     this.#handlers.push([
       `// The handler of ${literal(name)}. Its instances share the state.`,
-      `const ${own} = { outputs: ${literal(outputs.map(aliasOf))}, state: Object.create(null), delays: new Set(), ignored: new Set() }`,
+      `const ${own} = { outputs: ${literal(outputs.map(aliasOf))}, state: Object.create(null), delays: new Set() }`,
       `${own}.handle = ${HANDLER_HEAD}`,
       // An indent would change a string of several lines.
       handler,
