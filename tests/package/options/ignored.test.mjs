@@ -19,7 +19,6 @@ const CLASSIC = { partitionAssigners: ['range'], sessionTimeout: 9000, heartbeat
 const IGNORED = [
   ['kafka', {}, { brokers: ['localhost:1'] }],
   ['producer', {}, { ...NETWORK, retry: {}, transactionTimeout: 1 }],
-  ['shareConsumer', { groupId }, { retry: {} }],
   ['admin', {}, { retry: {} }],
   ['consumer', { groupId, ...CLASSIC }, { ...NETWORK, rackId: 'north', remoteAssignor: 'range' }],
   ['consumer', { groupId, groupProtocol: 'consumer', remoteAssignor: 'range' }, CLASSIC],

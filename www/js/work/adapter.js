@@ -99,7 +99,10 @@ export class KafkaAdapter {
     this.#runner = new Runner(service, {
       broker: 'kafka',
       send: async (output, messages, delay) =>
-        this.#send(delay ? await this.#relays.topicFor(output, delay) : output.name, messages),
+        this.#send(
+          delay ? await this.#relays.topicFor(output, delay) : output.name,
+          messages.map(({ key, value, headers }) => ({ key, value, headers })),
+        ),
       attempted: (call, how) => post({ type: 'attempted', call, how }),
       seed: () => this.#seed,
       killAt: () => this.#killAt,

@@ -35,3 +35,6 @@ export const JOURNAL_HOST = Symbol.for('tabmq.journalHost')
 
 /** The Web Lock that a page holds while it runs jobs. @param {string} cluster */
 export const busyLockOf = (cluster) => `tabmq/${cluster}/busy`
+
+/** Marks a topic of the start that stays as it is if it exists, as with the commands of a compose file. */
+export const IF_MISSING = Symbol.for('tabmq.ifMissing')

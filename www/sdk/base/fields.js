@@ -1,5 +1,4 @@
 // Checks the names of the fields in a call's arguments, so that a misspelt one changes nothing.
-import { TabmqOptionError } from './errors.js'
 import { objectOf, unknownOption } from './options.js'
 
 /** The fields of the offsets that an admin returns. Programs pass those objects on to calls that set offsets. */
@@ -19,12 +18,12 @@ export function withOnly(given, names, passedOn = []) {
 }
 
 /**
- * For a call without options. An event or an error is no attempt to give some, because the call may be a callback.
+ * For a call that may serve as a callback: an event or an error as its argument is no attempt to give options.
  * @param {unknown} given
+ * @param {string[]} [except] the options that the call has
  */
-export function refuseOptions(given) {
+export function refuseOptions(given, except = []) {
   if (given === null || typeof given !== 'object') return
   const prototype = Object.getPrototypeOf(given)
-  const [name] = prototype === null || Object.getPrototypeOf(prototype) === null ? Object.keys(given) : []
-  if (name !== undefined) throw new TabmqOptionError(name, 'is not an option here; this call has none')
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) withOnly(given, except)
 }

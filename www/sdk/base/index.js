@@ -18,6 +18,7 @@ export {
   ConfigSource,
   JOURNAL_TOPIC,
   SCHEMAS_TOPIC,
+  IF_MISSING,
   NAMES_IN_FILES,
   QUEUE_LINK,
   JOBS_LINK,
@@ -94,6 +95,7 @@ export { unproxied } from './proxies.js'
 export { recordTraffic, recordersOf } from './recorders.js'
 export { pointToSalvage } from './salvage-hint.js'
 export { breaks } from './time-slicing.js'
+export { checkTopicSpec, replicasOf } from './topic-spec.js'
 export { TurnCounter } from './turn-counter.js'
 export { Value } from './value.js'
 export {

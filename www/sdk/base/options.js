@@ -180,7 +180,7 @@ export function checkGroupId(groupId) {
  * @param {string[]} known
  */
 export const unknownOption = (name, known) =>
-  new TabmqOptionError(name, `is not an option here; there are ${known.join(', ')}`)
+  new TabmqOptionError(name, `is not an option here; there are ${known.join(', ') || 'none'}`)
 
 /**
  * @template Table @typedef {{ [Name in keyof Table]: Table[Name] extends Rule<infer Value> ? Value : never }} OptionsOf

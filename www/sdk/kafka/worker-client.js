@@ -12,6 +12,7 @@ import {
   MESSAGES_VERSION,
   TabmqOptionError,
   because,
+  refuseOptions,
   otherScript,
   restored,
 } from '../base/index.js'
@@ -83,7 +84,9 @@ export function lend({ end: cluster, module, connect, ended, jobs, storedAs, isD
   let isEnded = false
   return {
     port: port2,
-    end({ leaveGroups = true } = {}) {
+    end(options = {}) {
+      refuseOptions(options, ['leaveGroups'])
+      const { leaveGroups = true } = options
       if (isEnded) return
       isEnded = true
       unwatch()

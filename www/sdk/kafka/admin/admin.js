@@ -8,12 +8,15 @@ import {
   KafkaJSDeleteGroupsError,
   KafkaJSError,
   KafkaJSTimeout,
+  OFFSET_RESULT_FIELDS,
   TabmqOptionError,
   abortSignal,
   anything,
   brokerOf,
   by,
   check,
+  checkLength,
+  checkTopicSpec,
   coded,
   creationError,
   flag,
@@ -23,10 +26,13 @@ import {
   offsetOf,
   oneOf,
   partitionOf,
+  refuseOptions,
+  replicasOf,
   text,
   timeOf,
   whole,
   wholeOf,
+  withOnly,
 } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 import { ClientEvents, Lease, allBecause, blameStorage, eventNames } from '../common/index.js'
@@ -112,6 +118,7 @@ export class Admin {
   /** @param {{ call: string }} call */
   #send(call) {
     if (this.#isDisconnected) throw new KafkaJSError(coded('clientClosed', 'The admin is disconnected'))
+    for (const [option, value] of Object.entries(call)) checkLengths(value, option)
     const [{ client, connect }, timeout] = [this.#shared, this.#timeout]
     this.#lease ??= new Lease(this.#shared, { timeout }, () => new AdminHost(client, timeout, connect))
     return this.#lease.use((host) => host.call(call))
@@ -127,12 +134,21 @@ export class Admin {
     })
   }
 
-  /** Warns about the options that a call does not use. @param {string} call @param {object} unused */
+  /** Warns about `timeout`, and about unknown options of a call that only reads. @param {string} call @param {object} unused */
   #ignore(call, unused) {
     this.#shared.warnOfIgnored(call, unused, {
       ...allBecause(Object.keys(unused), 'this call has no such option'),
       timeout: 'the time limit of all calls is set with kafka.admin({ timeout })',
     })
+  }
+
+  /**
+   * The options of a call that changes data, which refuses unknown ones.
+   * @template {object} T @param {string} call @param {T} given @param {string[]} names
+   */
+  #optionsOf(call, given, names) {
+    this.#ignore(call, { timeout: Reflect.get(withOnly(given, names, ['timeout']), 'timeout') })
+    return given
   }
 
   /** True if all topics were created, false if one existed already. @type {Api['createTopics']} */
@@ -145,15 +161,7 @@ export class Admin {
       signal: by(abortSignal, this.#signal),
     })
     this.#ignore('createTopics', { timeout })
-    const specs = topics.map((/** @type {unknown} */ topic) =>
-      check(topic, {
-        topic: text,
-        numPartitions: by(whole(-1, INT_MAX), -1),
-        replicationFactor: by(whole(-1, 32767), -1),
-        configEntries: by(list, []),
-        replicaAssignment: by(list, []),
-      }),
-    )
+    const specs = topics.map(checkTopicSpec)
     const call = {
       call: 'createTopics',
       validateOnly,
@@ -161,11 +169,8 @@ export class Admin {
         topic,
         partitions: numPartitions,
         replicationFactor,
-        replicas: replicaAssignment.map(({ partition, replicas }) => [
-          partitionOf(partition),
-          replicasOf(replicas, 'replicaAssignment'),
-        ]),
-        configs: configEntries.map(configOf),
+        replicas: replicaAssignment.map(({ partition, replicas }) => [partition, replicas]),
+        configs: configEntries.map(({ name, value }) => [name, value]),
       })),
     }
     const created = await asking(async () => {
@@ -190,7 +195,8 @@ export class Admin {
   /** Creates the topics that are missing, and changes the others to match. @type {Api['ensureTopics']} */
   async ensureTopics(given) {
     const { topics, signal } = check(given, { topics: list, signal: by(abortSignal, this.#signal) })
-    await asking(() => ensureTopics(this, { topics, timeout: this.#timeout, signal }), signal)
+    const specs = topics.map(checkTopicSpec)
+    await asking(() => ensureTopics(this, { topics: specs, timeout: this.#timeout, signal }), signal)
   }
 
   /**
@@ -221,8 +227,7 @@ export class Admin {
 
   /** @type {Api['deleteTopics']} */
   async deleteTopics(given) {
-    const { topics, ...unused } = objectOf(given)
-    this.#ignore('deleteTopics', unused)
+    const { topics } = this.#optionsOf('deleteTopics', given, ['topics'])
     await this.#call('deleteTopics', { topics })
   }
 
@@ -236,11 +241,13 @@ export class Admin {
     this.#ignore('createPartitions', { timeout })
     await this.#call('createPartitions', {
       validateOnly,
-      topics: topicPartitions.map(({ topic, count, assignments }) => [
-        topic,
-        wholeOf(count, 'count', 0, INT_MAX),
-        listOf(assignments ?? [], 'assignments').map((/** @type {unknown} */ ids) => replicasOf(ids, 'assignments')),
-      ]),
+      topics: entriesWith(topicPartitions, 'topicPartitions', ['topic', 'count', 'assignments']).map(
+        ({ topic, count, assignments }) => [
+          topic,
+          wholeOf(count, 'count', 0, INT_MAX),
+          listOf(assignments ?? [], 'assignments').map((/** @type {unknown} */ ids) => replicasOf(ids, 'assignments')),
+        ],
+      ),
     })
     return true
   }
@@ -326,7 +333,9 @@ export class Admin {
    */
   async fetchOffsets(given) {
     const { groupId, topics, resolveOffsets = false, ...unused } = objectOf(given)
+    if (resolveOffsets) withOnly(given, ['groupId', 'topics', 'resolveOffsets'], ['timeout'])
     this.#ignore('fetchOffsets', unused)
+    checkLengths(topics, 'topics')
     const asked =
       topics &&
       (await Promise.all(
@@ -361,8 +370,7 @@ export class Admin {
 
   /** Offsets may be -1 (the end) and -2 (the start). @type {Api['setOffsets']} */
   async setOffsets(given) {
-    const { groupId, topic, partitions, ...unused } = objectOf(given)
-    this.#ignore('setOffsets', unused)
+    const { groupId, topic, partitions } = this.#optionsOf('setOffsets', given, ['groupId', 'topic', 'partitions'])
     const offsets = await this.#offsets(topic, partitions)
     const commits = offsets.map((offset, at) => [...offset, partitions[at].metadata ?? undefined])
     await this.#call('setOffsets', { group: groupId, topic, partitions: commits })
@@ -373,7 +381,7 @@ export class Admin {
    * @param {string} topic @param {{ partition: number, offset: any }[]} partitions @returns {Promise<[number, number][]>}
    */
   async #offsets(topic, partitions) {
-    const asked = listOf(partitions, 'partitions').map(({ partition, offset }) => ({
+    const asked = offsetEntriesOf(partitions).map(({ partition, offset }) => ({
       partition: partitionOf(partition),
       offset: offsetOf(offset, 'offset', { special: true }),
     }))
@@ -404,36 +412,34 @@ export class Admin {
 
   /** @type {Api['setShareOffsets']} */
   async setShareOffsets(given) {
-    const { groupId, topic, partitions, ...unused } = objectOf(given)
-    this.#ignore('setShareOffsets', unused)
+    const { groupId, topic, partitions } = this.#optionsOf('setShareOffsets', given, ['groupId', 'topic', 'partitions'])
     await this.#call('setShareOffsets', { group: groupId, topic, partitions: await this.#offsets(topic, partitions) })
   }
 
   /** @type {Api['deleteShareOffsets']} */
   async deleteShareOffsets(given) {
-    const { groupId, topics, ...unused } = objectOf(given)
-    this.#ignore('deleteShareOffsets', unused)
+    const { groupId, topics } = this.#optionsOf('deleteShareOffsets', given, ['groupId', 'topics'])
     await this.#call('deleteShareOffsets', { group: groupId, topics })
   }
 
   /** @type {Api['resetOffsets']} */
   async resetOffsets(given) {
-    const { groupId, topic, earliest = false, ...unused } = objectOf(given)
-    this.#ignore('resetOffsets', unused)
+    const {
+      groupId,
+      topic,
+      earliest = false,
+    } = this.#optionsOf('resetOffsets', given, ['groupId', 'topic', 'earliest'])
+    check({ earliest }, { earliest: by(flag, false) })
     const partitions = await this.#call('listOffsets', { topic, timestamp: earliest ? -2 : -1 })
     await this.setOffsets({ groupId, topic, partitions })
   }
 
   /** @type {Api['deleteTopicRecords']} */
   async deleteTopicRecords(given) {
-    const { topic, partitions, ...unused } = objectOf(given)
-    this.#ignore('deleteTopicRecords', unused)
+    const { topic, partitions } = this.#optionsOf('deleteTopicRecords', given, ['topic', 'partitions'])
     await this.#call('deleteRecords', {
       topic,
-      partitions: listOf(partitions, 'partitions').map(({ partition, offset }) => [
-        partitionOf(partition),
-        upTo(offset),
-      ]),
+      partitions: offsetEntriesOf(partitions).map(({ partition, offset }) => [partitionOf(partition), upTo(offset)]),
     })
   }
 
@@ -455,8 +461,12 @@ export class Admin {
    * @type {Api['addRaftVoter']}
    */
   async addRaftVoter(given) {
-    const { voterId, voterDirectoryId, host, port, ...unused } = objectOf(given)
-    this.#ignore('addRaftVoter', unused)
+    const { voterId, voterDirectoryId, host, port } = this.#optionsOf('addRaftVoter', given, [
+      'voterId',
+      'voterDirectoryId',
+      'host',
+      'port',
+    ])
     await this.#call('addRaftVoter', {
       id: brokerOf(voterId, 'voterId'),
       directory: voterDirectoryId,
@@ -467,8 +477,7 @@ export class Admin {
 
   /** Makes a voter an observer. @type {Api['removeRaftVoter']} */
   async removeRaftVoter(given) {
-    const { voterId, voterDirectoryId, ...unused } = objectOf(given)
-    this.#ignore('removeRaftVoter', unused)
+    const { voterId, voterDirectoryId } = this.#optionsOf('removeRaftVoter', given, ['voterId', 'voterDirectoryId'])
     await this.#call('removeRaftVoter', { id: brokerOf(voterId, 'voterId'), directory: voterDirectoryId })
   }
 
@@ -505,15 +514,15 @@ export class Admin {
     })
     this.#ignore('alterConfigs', { timeout })
     /** @type {Parameters<Api['alterConfigs']>[0]['resources']} */
-    const changes = resources
+    const changes = entriesWith(resources, 'resources', ['type', 'name', 'configEntries'])
     await this.#call('alterConfigs', {
       validateOnly,
       resources: changes.map(({ type, name, configEntries }) => [
         resourceTypeOf(type),
         name,
-        listOf(configEntries, 'configEntries').map(({ name, value }) =>
+        entriesWith(configEntries, 'configEntries', ['name', 'value']).map(({ name, value }) =>
           // Without a value the config is unset.
-          value === null || value === undefined ? [name, undefined] : configOf({ name, value }),
+          [name, value === null || value === undefined ? undefined : String(value)],
         ),
       ]),
     })
@@ -535,15 +544,17 @@ export class Admin {
     const { topics, timeout } = check(given, { topics: list, timeout: anything })
     this.#ignore('alterPartitionReassignments', { timeout })
     /** @type {Parameters<Api['alterPartitionReassignments']>[0]['topics']} */
-    const moves = topics
+    const moves = entriesWith(topics, 'topics', ['topic', 'partitionAssignment'])
     await this.#call('alterPartitionReassignments', {
       topics: moves.map(({ topic, partitionAssignment }) => {
         if (typeof topic !== 'string') throw new TabmqOptionError('topics', 'must name each topic')
         return [
           topic,
-          listOf(partitionAssignment, 'partitionAssignment').map(({ partition, replicas }) => {
-            return [partitionOf(partition), replicas === null ? undefined : replicasOf(replicas)]
-          }),
+          entriesWith(partitionAssignment, 'partitionAssignment', ['partition', 'replicas']).map(
+            ({ partition, replicas }) => {
+              return [partitionOf(partition), replicas === null ? undefined : replicasOf(replicas)]
+            },
+          ),
         ]
       }),
     })
@@ -585,12 +596,13 @@ export class Admin {
       timeout: anything,
     })
     this.#ignore('electLeaders', { timeout })
-    const partitions = topics && partitionsOf(topics)
+    const partitions = topics && partitionsOf(entriesWith(topics, 'topics', ['topic', 'partitions']))
     return { topics: await this.#call('electLeaders', { unclean: electionType === 'unclean', partitions }) }
   }
 
   /** Unregisters a broker that has left permanently. @type {Api['unregisterBroker']} */
-  async unregisterBroker(id) {
+  async unregisterBroker(id, options = {}) {
+    refuseOptions(options)
     await this.#call('unregisterBroker', { id })
   }
 
@@ -634,7 +646,8 @@ export class Admin {
   }
 
   /** @type {Api['deleteGroups']} */
-  async deleteGroups(groupIds) {
+  async deleteGroups(groupIds, options = {}) {
+    refuseOptions(options)
     const ended = await Promise.allSettled(
       listOf(groupIds, 'groupIds').map((group) => this.#call('deleteGroup', { group })),
     )
@@ -706,7 +719,8 @@ export class Admin {
   }
 
   /** @type {Api['forceTerminateTransaction']} */
-  async forceTerminateTransaction(transactionalId) {
+  async forceTerminateTransaction(transactionalId, options = {}) {
+    refuseOptions(options)
     const { transactionalId: id } = check({ transactionalId }, { transactionalId: text })
     await this.#call('forceTerminateTransaction', { id })
   }
@@ -740,20 +754,26 @@ function partitionsOf(topics) {
   })
 }
 
-/** @param {any} ids of brokers, preferred leader first @param {string} [option] @returns {number[]} */
-function replicasOf(ids, option = 'replicas') {
-  if (!Array.isArray(ids)) throw new TabmqOptionError(option, 'must be a list of broker ids')
-  return ids.map((id) => brokerOf(id, option))
+/**
+ * A list of objects without unknown fields.
+ * @template {object} T @param {T[]} entries @param {string} option @param {string[]} names @param {string[]} [passedOn]
+ */
+const entriesWith = (entries, option, names, passedOn) =>
+  listOf(entries, option).map((entry) => withOnly(entry, names, passedOn))
+
+/** @param {{ partition: number, offset: unknown }[]} partitions */
+const offsetEntriesOf = (partitions) =>
+  entriesWith(partitions, 'partitions', ['partition', 'offset'], OFFSET_RESULT_FIELDS)
+
+/** Throws if a list in an argument, at any depth, is too long for a request. @param {unknown} value @param {string} option */
+function checkLengths(value, option) {
+  if (value === null || typeof value !== 'object') return
+  if (Array.isArray(value)) checkLength(value.length, option)
+  for (const part of Object.values(value)) checkLengths(part, option)
 }
 
 /** Kafka's number for the type of a resource. @param {any} type */
 const resourceTypeOf = (type) => wholeOf(type, 'type', 0, 127)
-
-/** @param {{ name: string, value: any }} entry @returns {[string, string]} */
-function configOf({ name, value }) {
-  if (value === undefined || value === null) throw new TabmqOptionError('value', `of the config '${name}' is missing`)
-  return [name, String(value)]
-}
 
 /** The offset at which the deletion ends; -1 is the high watermark. @param {any} offset */
 function upTo(offset) {

@@ -66,12 +66,12 @@ async function create(admin, topics, signal) {
  */
 async function topicsToGrow(admin, topics) {
   const existing = (await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) })).topics
-  const toGrow = topics.filter((spec) => {
-    const partitions = existing.find(({ name }) => name === spec.topic)?.partitions ?? []
+  const partitionsOf = new Map(existing.map(({ name, partitions }) => [name, partitions]))
+  return topics.flatMap((spec) => {
+    const partitions = partitionsOf.get(spec.topic) ?? []
     checkReplicas(spec, partitions)
-    return mustGrow(spec, partitions.length)
+    return growthOf(spec, partitions.length)
   })
-  return toGrow.map(({ topic, numPartitions = 0 }) => ({ topic, count: numPartitions }))
 }
 
 /**
@@ -86,17 +86,23 @@ async function configure(admin, topics) {
 }
 
 /**
+ * The entry for `createPartitions`, if the topic needs one.
  * @param {TopicSpec} spec
  * @param {number} partitions those that the topic has
  */
-function mustGrow({ topic, numPartitions = -1 }, partitions) {
-  if (numPartitions !== -1 && numPartitions < partitions) {
+function growthOf({ topic, numPartitions, replicaAssignment }, partitions) {
+  const count = replicaAssignment?.length || (numPartitions ?? -1)
+  if (count === -1 || count === partitions) return []
+  if (count < partitions) {
     throw new TabmqOptionError(
-      'numPartitions',
-      `topic '${topic}' has ${partitions} partitions, not ${numPartitions}, and Kafka can't remove any: create another topic`,
+      replicaAssignment?.length ? 'replicaAssignment' : 'numPartitions',
+      `topic '${topic}' has ${partitions} partitions, not ${count}, and Kafka can't remove any: ask for ${partitions}, leave the count out, or create another topic`,
     )
   }
-  return numPartitions > partitions
+  const added = (replicaAssignment ?? []).filter(({ partition }) => partition >= partitions)
+  return [
+    { topic, count, assignments: added.sort((a, b) => a.partition - b.partition).map(({ replicas }) => replicas) },
+  ]
 }
 
 /**
@@ -112,6 +118,6 @@ function checkReplicas({ topic, replicationFactor = -1, replicaAssignment }, par
   if (!different) return
   throw new TabmqOptionError(
     replicaAssignment?.length ? 'replicaAssignment' : 'replicationFactor',
-    `partition ${different.partitionId} of topic '${topic}' has its replicas on brokers ${different.replicas}: move them with alterPartitionReassignments`,
+    `partition ${different.partitionId} of topic '${topic}' has its replicas on brokers ${different.replicas}: leave the replicas out, or move them with alterPartitionReassignments`,
   )
 }

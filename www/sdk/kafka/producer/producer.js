@@ -9,15 +9,19 @@ import {
   anything,
   by,
   check,
+  checkLength,
   coded,
   flag,
   func,
   list,
+  refuseOptions,
   whole,
+  withOnly,
 } from '../../base/index.js'
 import { asking, within } from '../../platform/index.js'
 import { ClientEvents, Lease, NETWORK_OPTIONS, eventNames } from '../common/index.js'
 import { noteLinger } from './linger.js'
+import { checkFields } from './message-fields.js'
 import { Partitioners, chooserOf, takesTurns } from './partitioners.js'
 import { Sends } from './sends.js'
 import { Transaction, explain } from './transaction.js'
@@ -93,6 +97,8 @@ export class Producer {
   /** The last transaction that was begun. @type {Transaction | null} */ #transaction = null
   #isDisconnected = false
   #choose
+  /** A program's own partitioner may read any field of a message, as in kafkajs. */
+  #hasOwnPartitioner
   #events
   #log
   events = EVENTS
@@ -109,6 +115,7 @@ export class Producer {
     this.#shared = shared
     this.#options = options
     this.#choose = chooserOf(options.createPartitioner)
+    this.#hasOwnPartitioner = !Object.values(Partitioners).includes(options.createPartitioner)
     this.#log = shared.log.namespace('Producer')
     this.#events = new ClientEvents(EVENTS, this.#log)
   }
@@ -164,6 +171,10 @@ export class Producer {
   /** @param {(() => Sends) | null} open @param {Parameters<Api['sendBatch']>[0]} given */
   async #sendMany(open, given) {
     const { topicMessages, ...how } = check(given, SEND_BATCH)
+    checkLength(
+      new Set(topicMessages.map((entry) => withOnly(entry, ['topic', 'messages']).topic)).size,
+      'topicMessages',
+    )
     return this.#sendWith(open, topicMessages, how)
   }
 
@@ -176,6 +187,7 @@ export class Producer {
     for (const { topic, messages } of topicMessages) {
       if (typeof topic !== 'string' || topic === '') throw new TabmqOptionError('topic', 'must be a text')
       if (!Array.isArray(messages)) throw new TabmqOptionError('messages', 'must be a list')
+      if (!this.#hasOwnPartitioner) for (const message of messages) checkFields(message)
     }
     let cancel = () => {}
     /** @param {Sends} sends */
@@ -219,7 +231,8 @@ export class Producer {
   }
 
   /** @type {Api['transaction']} */
-  async transaction() {
+  async transaction(options = {}) {
+    refuseOptions(options)
     const { transactionalId } = this.#options
     if (transactionalId === undefined)
       throw new KafkaJSNonRetriableError('Set the producer option transactionalId to use transactions')
@@ -251,6 +264,7 @@ export class Producer {
    * @param {{ force?: boolean }} [how]
    */
   async disconnect(how) {
+    refuseOptions(how, ['force'])
     const force = how?.force
     const [lease, transactional, transaction] = [this.#lease, this.#transactional, this.#transaction]
     this.#lease = this.#transactional = this.#transaction = null

@@ -1,17 +1,21 @@
 // A producer's transaction in kafkajs's shape.
 import {
   KafkaJSNonRetriableError,
+  OFFSET_RESULT_FIELDS,
   TabmqOptionError,
   anything,
   by,
   check,
+  checkLength,
   coded,
   list,
   listOf,
   offsetOf,
   partitionOf,
+  refuseOptions,
   text,
   topicOf,
+  withOnly,
 } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 
@@ -85,20 +89,16 @@ export class Transaction {
     return this.#track(async () => {
       /** @type {{ consumer?: any, consumerGroupId?: any, topics: any[] }} */
       const { consumer, consumerGroupId, topics } = check(given, given?.consumer ? OFFSETS_OF_MEMBER : OFFSETS)
-      const offsets = topics.flatMap(({ topic, partitions }) => {
-        return listOf(partitions, 'partitions').map(({ partition, offset }) => [
-          topicOf(topic),
-          partitionOf(partition),
-          offsetOf(offset),
-        ])
-      })
+      const offsets = topics.flatMap(offsetRowsOf)
+      checkLength(offsets.length, 'topics')
       const reader = consumer?.[READER_OF](offsets)
       await asking(() => this.#sends.sendOffsets(reader?.groupId ?? consumerGroupId, reader?.member ?? null, offsets))
     })
   }
 
   /** @type {Api['commit']} */
-  commit() {
+  async commit(options = {}) {
+    refuseOptions(options)
     return this.#end(async () => {
       await Promise.allSettled(this.#calls)
       if (this.#failure) throw this.#failure
@@ -109,7 +109,8 @@ export class Transaction {
     })
   }
 
-  abort() {
+  async abort(options = {}) {
+    refuseOptions(options)
     return this.#end(() => {
       this.#failure ??= new KafkaJSNonRetriableError(coded('txnAborted', 'The transaction was aborted'))
       return asking(() => this.#sends.endTransaction(false)).catch((error) => {
@@ -174,6 +175,16 @@ export function explain(error) {
       `${error.type}: the transaction was open for longer than transactionTimeout, or an admin or a newer producer ` +
       'with this transactionalId has aborted it. To go on, make a new producer'
   throw error
+}
+
+/** @param {{ topic: string, partitions: { partition: number, offset: unknown, metadata?: unknown }[] }} given */
+function offsetRowsOf(given) {
+  const { topic, partitions } = withOnly(given, ['topic', 'partitions'])
+  return listOf(partitions, 'partitions').map((entry) => {
+    const { partition, offset, metadata } = withOnly(entry, ['partition', 'offset'], OFFSET_RESULT_FIELDS)
+    if (metadata) throw new TabmqOptionError('metadata', "can't be committed in a transaction")
+    return [topicOf(topic), partitionOf(partition), offsetOf(offset)]
+  })
 }
 
 const endedError = () => new KafkaJSNonRetriableError('This transaction has ended: begin a new one')
