@@ -165,6 +165,7 @@ export type FromOwner =
       jobsVersion?: number
       tab: string
       epoch: number
+      unstoredSettings?: import('./cluster/settings.js').UnstoredSettings
       known: any
       reach: Reachability
     }

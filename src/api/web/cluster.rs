@@ -56,13 +56,13 @@ impl ClusterBuilder {
         self
     }
 
-    /// Creates a topic if it is missing, and again after [`Cluster::reset`]. As in Kafka, it has
-    /// one replica unless you set `default.replication.factor`.
+    /// Creates a topic, also after [`Cluster::reset`], or adds the partitions that it lacks. As in
+    /// Kafka, it has one replica unless you set `default.replication.factor`.
     pub fn topic(self, name: impl Into<String>, partitions: u32) -> Self {
         self.topic_with(NewTopic::new(name, partitions))
     }
 
-    /// Like [`topic`](Self::topic), with replicas and configs.
+    /// Like [`topic`](Self::topic), with replicas and configs. An existing topic gets the configs.
     pub fn topic_with(mut self, topic: NewTopic) -> Self {
         self.options.topics.push(topic.spec);
         self
@@ -99,7 +99,8 @@ impl ClusterBuilder {
         self
     }
 
-    /// Starts the brokers, or joins the tab that runs them.
+    /// Starts the brokers, or joins the tab that runs them. If that tab has another profile or
+    /// other configs, this one takes over to apply its own.
     pub async fn open(self) -> Result<Cluster, Error> {
         let mut config = BrokerConfig::new(Profile::Kafka, BrokerId(1), Vec::new());
         for (name, value) in &self.options.config {

@@ -1,7 +1,7 @@
 // The brokers of a cluster, in the tab that owns it: opens them from the catalog, and carries out the calls on them.
 import { isBrokerConfig, keepsWhatWorkersLeave } from '../tabmq.js'
 import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
-import { defaultMemoryBytes, sortConfigs, within } from '../platform/index.js'
+import { closingForMany, defaultMemoryBytes, sortConfigs, within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
 import { Kafka } from '../kafka/index.js'
 import { BrokerPolls } from './broker-polls.js'
@@ -18,7 +18,7 @@ import { Logs } from './logs.js'
 import { Losses } from './losses.js'
 import { isReady, startAll, statesOf, untilFenced } from './opening.js'
 import { warnOfRefusedClients } from './refused-clients.js'
-import { rereadFiles, settle } from './settings.js'
+import { checkConfigNames, rereadFiles, settle, unstoredSettingsOf } from './settings.js'
 import { checkReplicas } from './start-topics.js'
 import { warnOfStorage } from './storage-problems.js'
 import { Workers } from './workers.js'
@@ -53,7 +53,7 @@ export class Cluster {
   /** All that were given, also those without an effect on the brokers. @type {import('./settings.js').RequestedSettings['config']} */
   #config = {}
   /** Aborted with the reason when the brokers are ended. It ends all waits. */
-  #closing = new AbortController()
+  #closing = closingForMany()
   /**
    * The last change of the list of brokers. The next change waits for it.
    * @type {Promise<any>}
@@ -112,9 +112,7 @@ export class Cluster {
   async open() {
     const { forBrokers: config, all } = sortConfigs(this.#options.config)
     this.#config = all
-    const unknown = Object.keys(config).filter((name) => config[name] !== null && !isBrokerConfig(name))
-    if (unknown.length > 0)
-      throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
+    checkConfigNames(config)
     for (const name of Object.keys(config).filter((name) => !isBrokerConfig(name)))
       console.warn(`tabmq: there is no config '${name}' to remove`)
     const { brokers, topics = [], clusterId } = this.#options
@@ -202,6 +200,10 @@ export class Cluster {
   /** The stored settings; null if there are none. */
   get settings() {
     return this.#catalog.settings
+  }
+
+  get unstoredSettings() {
+    return unstoredSettingsOf(this.#options)
   }
 
   /**

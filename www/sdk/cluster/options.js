@@ -95,7 +95,7 @@ export function checkOptions(given, storage) {
     ...options,
     // The profile `test` is not stored, because earlier releases could not open such a cluster.
     profile: options.profile === 'test' ? undefined : options.profile,
-    hasTestProfile: options.profile === 'test',
+    hasTestProfile: options.profile && options.profile === 'test',
     namesInFiles,
     temporary: given[TEMPORARY],
     topics,

@@ -1,6 +1,16 @@
 // A cluster's settings: its profile and its broker configs. They are stored in its catalog, because they decide which
 // records are deleted, and whoever opens the cluster next may not know them.
-import { TabmqOptionError, entriesOf } from '../base/index.js'
+import { configRefusal, isBrokerConfig } from '../tabmq.js'
+import {
+  DEFAULT_KAFKA_SERIES,
+  DEFAULT_RABBITMQ_SERIES,
+  TabmqOptionError,
+  TabmqStartError,
+  coded,
+  entriesOf,
+  kafkaSeriesOf,
+  rabbitmqSeriesOf,
+} from '../base/index.js'
 
 /** @typedef {import('../index.js').ClusterSettings} Settings */
 /**
@@ -9,6 +19,14 @@ import { TabmqOptionError, entriesOf } from '../base/index.js'
  * @property {Settings['profile']} [profile]
  * @property {Record<string, string | null>} config
  * @property {Settings & { store: boolean }} [defaults]
+ */
+
+/**
+ * The settings that last only while some tab has the cluster open. Those that nobody has named are left out.
+ * @typedef {object} UnstoredSettings
+ * @property {boolean} [hasTestProfile]
+ * @property {string | number} [kafkaVersion]
+ * @property {string | number} [rabbitmqVersion]
  */
 
 /**
@@ -72,13 +90,52 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
 }
 
 /**
- * The names of the settings that a tab has asked for, and the cluster does not have.
- * @param {Settings | null} stored
- * @param {RequestedSettings} asked
+ * @param {UnstoredSettings} options
+ * @returns {UnstoredSettings}
  */
-export function unmetSettings(stored, { profile, config }) {
-  const names = Object.keys(config).filter((name) => config[name] !== (stored?.config[name] ?? null))
-  return profile && profile !== stored?.profile ? ['profile', ...names] : names
+export function unstoredSettingsOf({ hasTestProfile, kafkaVersion, rabbitmqVersion }) {
+  const named = Object.entries({ hasTestProfile, kafkaVersion, rabbitmqVersion })
+  return Object.fromEntries(named.filter(([, value]) => value !== undefined))
+}
+
+/**
+ * True if a running cluster has every setting that a tab asks for.
+ * @param {Settings | null} stored
+ * @param {UnstoredSettings} unstored
+ * @param {RequestedSettings & UnstoredSettings} asked
+ */
+export function meetsSettings(stored, unstored, asked) {
+  if (effectOf({ ...unstored, ...unstoredSettingsOf(asked) }) !== effectOf(unstored)) return false
+  if (!stored) return !asked.profile && Object.values(asked.config).every((value) => value === null)
+
+  const { profile, config } = settle(stored, asked).settings
+  const names = Object.keys({ ...stored.config, ...config })
+  return profile === stored.profile && names.every((name) => config[name] === stored.config[name])
+}
+
+/** @param {UnstoredSettings} settings */
+function effectOf({ hasTestProfile = false, kafkaVersion, rabbitmqVersion }) {
+  const kafka = kafkaSeriesOf(kafkaVersion) ?? DEFAULT_KAFKA_SERIES
+  return `${hasTestProfile} ${kafka} ${rabbitmqSeriesOf(rabbitmqVersion) ?? DEFAULT_RABBITMQ_SERIES}`
+}
+
+/** @param {RequestedSettings['config']} config */
+export function checkConfigNames(config) {
+  const unknown = Object.keys(config).filter((name) => config[name] !== null && !isBrokerConfig(name))
+  if (unknown.length > 0)
+    throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
+}
+
+/**
+ * Refuses what the brokers would refuse at their start, for a tab that would have to stop running ones to find out.
+ * @param {RequestedSettings['config']} config
+ */
+export function checkConfigs(config) {
+  checkConfigNames(config)
+  for (const [name, value] of Object.entries(config)) {
+    const refusal = value !== null && configRefusal(name, value, false)
+    if (refusal) throw new TabmqStartError(refusal)
+  }
 }
 
 /**

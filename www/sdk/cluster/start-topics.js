@@ -1,7 +1,9 @@
 // The topics that a cluster has from its start.
-import { KafkaJSNonRetriableError, TabmqOptionError, list, topicOf, unproxied } from '../base/index.js'
+import { IF_MISSING, KafkaJSNonRetriableError, TabmqOptionError, checkTopicSpec, list, topicOf } from '../base/index.js'
 
 /** @typedef {import('../index.js').TopicSpec} TopicSpec */
+/** @typedef {import('../kafka/index.js').Admin} Admin */
+/** @typedef {import('../tabs/cluster-tab.js').ClusterTab} Tab */
 
 /** How many partitions one CreateTopics request may create. */
 const PARTITIONS_MAX = 10000
@@ -22,7 +24,11 @@ export function startTopics(given) {
     if (names.has(topicOf(topic, 'topics'))) throw new TabmqOptionError('topics', `has '${topic}' twice`)
     names.add(topic)
   }
-  return unproxied(specs)
+  try {
+    return specs.map((spec) => ({ ...checkTopicSpec(spec), ...(IF_MISSING in spec && { [IF_MISSING]: true }) }))
+  } catch (error) {
+    throw refusalOf(error)
+  }
 }
 
 /** @param {string} text */
@@ -49,41 +55,70 @@ export function checkReplicas(topics, brokers) {
 }
 
 /**
- * Creates the topics that are missing. Existing topics stay as they are, unless `replace` is set.
- * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * Creates the topics that are missing, and changes the others to match, as `ensureTopics` does.
+ * @param {Tab} cluster
  * @param {TopicSpec[]} topics
- * @param {{ signal?: AbortSignal, replace?: boolean }} how
+ * @param {AbortSignal | undefined} signal
  */
-export async function createStartTopics(cluster, topics, { signal, replace }) {
+export function ensureStartTopics(cluster, topics, signal) {
+  return inRequests(cluster, topics, async (admin, batch) => {
+    if (await admin.createTopics({ topics: batch, signal })) return
+    const toMatch = batch.filter((spec) => !(IF_MISSING in spec))
+    if (toMatch.length > 0) await admin.ensureTopics({ topics: toMatch, signal })
+  })
+}
+
+/**
+ * Creates the topics after a reset. That may take several tries, because a client that still runs can auto-create a
+ * deleted topic with the default configs.
+ * @param {Tab} cluster
+ * @param {TopicSpec[]} topics
+ */
+export function recreateStartTopics(cluster, topics) {
+  return inRequests(cluster, topics, async (admin, batch) => {
+    if (!(await admin.createTopics({ topics: batch }))) for (const spec of batch) await replaceTopic(admin, spec)
+  })
+}
+
+/**
+ * @param {Admin} admin
+ * @param {TopicSpec} spec
+ */
+async function replaceTopic(admin, spec) {
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    await admin.deleteTopics({ topics: [spec.topic] })
+    if (await admin.createTopics({ topics: [spec] })) return
+  }
+  throw new KafkaJSNonRetriableError(`A client keeps creating the topic ${spec.topic}`)
+}
+
+/**
+ * Calls `work` with as many topics at a time as one request can create.
+ * @param {Tab} cluster
+ * @param {TopicSpec[]} topics
+ * @param {(admin: Admin, batch: TopicSpec[]) => Promise<void>} work
+ */
+async function inRequests(cluster, topics, work) {
   if (topics.length === 0) return
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
-  /**
-   * Creates topics, and resolves with false if one of them exists already.
-   * @param {TopicSpec[]} batch
-   */
-  const create = (batch) => admin.createTopics({ topics: batch, signal })
-  /**
-   * Replaces a topic. This may take several tries, because a client that still runs can auto-create the deleted topic
-   * with the default configs.
-   * @param {TopicSpec} spec
-   */
-  async function createAgain(spec) {
-    for (let tries = 0; tries < TRIES_MAX; tries++) {
-      await admin.deleteTopics({ topics: [spec.topic] })
-      if (await create([spec])) return
-    }
-    throw new KafkaJSNonRetriableError(`A client keeps creating the topic ${spec.topic}`)
-  }
   try {
-    for (const batch of splitIntoRequests(topics))
-      if (!(await create(batch)) && replace) for (const spec of batch) await createAgain(spec)
+    for (const batch of splitIntoRequests(topics)) await work(admin, batch)
   } catch (error) {
-    const refused = error.errors?.[0] ?? error
-    if (!refused.topic && !(refused instanceof TabmqOptionError)) throw error
-    throw new TabmqOptionError('topics', refused.topic ? `${refused.topic}: ${refused.message}` : refused.message)
+    throw refusalOf(error)
   } finally {
     await admin.disconnect().catch(() => {})
   }
+}
+
+/**
+ * Names the option `topics` in an error that a spec has caused.
+ * @param {Error & { topic?: string, type?: string, errors?: (Error & { topic?: string, type?: string })[] }} error
+ */
+function refusalOf(error) {
+  const refused = error.errors?.[0] ?? error
+  if (refused.topic) return new TabmqOptionError('topics', `${refused.topic}: ${refused.message}`)
+  const isOfSpec = refused.type === 'INVALID_CONFIG' || refused instanceof TabmqOptionError
+  return isOfSpec ? new TabmqOptionError('topics', refused.message) : error
 }
 
 /** @param {TopicSpec[]} topics */

@@ -13,6 +13,7 @@ import {
   check,
   flag,
   pointToSalvage,
+  refuseOptions,
   restored,
   text,
   whole,
@@ -23,6 +24,7 @@ import {
   importAmqp,
   nextTask,
   persist,
+  persistQuietly,
   serveUi,
   storageEstimate,
   storageRule,
@@ -42,7 +44,8 @@ import {
   changeVoter,
   checkLink,
   checkOptions,
-  createStartTopics,
+  ensureStartTopics,
+  recreateStartTopics,
 } from '../cluster/index.js'
 import { workerOn } from './client-hosts.js'
 import { Ownership } from './ownership.js'
@@ -74,9 +77,10 @@ async function open(options, signal) {
     await asking(() => ownership.open(waitForTransitions(key)), signal)
     const cluster = new ClusterTab(options.name, feed, ownership, key, options)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
-    await createStartTopics(cluster, options.topics, { signal })
+    await ensureStartTopics(cluster, options.topics, signal)
     cluster.closed.throwIfAborted()
     if (signal) closeOnAbort(cluster, signal)
+    if (options.storage === 'indexeddb') persistQuietly()
     return cluster
   } catch (error) {
     void transition('end', key, ownership.close())
@@ -141,7 +145,7 @@ export class ClusterTab {
    * @param {string} name @param {Feed} feed @param {Ownership | WebSocketJoin} ownership
    * @param {string} [storageKey] @param {Partial<Options>} [options]
    */
-  constructor(name, feed, ownership, storageKey, { topics = [], rabbitmqVersion } = {}) {
+  constructor(name, feed, ownership, storageKey, { topics = [] } = {}) {
     const isStored = storageKey !== undefined
     this.#storageKey = storageKey
     this.#startTopics = topics
@@ -155,7 +159,6 @@ export class ClusterTab {
       isShared: isStored && storageRule.default === 'indexeddb',
     })
     const link = (this.#queueLink = ownership.queueLink = queueLink(this, feed, ownership))
-    link.rabbitmqVersion = rabbitmqVersion
     const tab = /** @type {Api} */ (/** @type {unknown} */ (this))
     if (ownership instanceof Ownership) {
       ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab })
@@ -219,7 +222,8 @@ export class ClusterTab {
   }
 
   /** @type {Api['acceptLoss']} */
-  async acceptLoss() {
+  async acceptLoss(options = {}) {
+    refuseOptions(options)
     return this.#ownership.command('acceptLoss')
   }
 
@@ -228,16 +232,18 @@ export class ClusterTab {
    * @type {Api['kill']}
    */
   async kill(id, options = {}) {
-    return this.#ownership.command('kill', id, options)
+    return this.#ownership.command('kill', id, check(options, { silent: by(flag, false) }))
   }
 
   /** @type {Api['pause']} */
-  async pause(id) {
+  async pause(id, options = {}) {
+    refuseOptions(options)
     return this.#ownership.command('pause', id)
   }
 
   /** @type {Api['resume']} */
-  async resume(id) {
+  async resume(id, options = {}) {
+    refuseOptions(options)
     return this.#ownership.command('resume', id)
   }
 
@@ -337,7 +343,8 @@ export class ClusterTab {
     return this.#faults?.list() ?? []
   }
 
-  clearFaults() {
+  clearFaults(options = {}) {
+    refuseOptions(options)
     this.#faults?.clear()
   }
 
@@ -436,7 +443,8 @@ export class ClusterTab {
    * Lets Kafka clients reach the brokers through `npx tabmq attach`, which has printed the URL.
    * @type {Api['attach']}
    */
-  async attach(url) {
+  async attach(url, options = {}) {
+    refuseOptions(options)
     return this.#ownership.command('attach', String(url))
   }
 
@@ -640,7 +648,7 @@ export class ClusterTab {
       this.#queueLink.aheadMs = 0
       await deleteJobFiles()
       await this.#ownership.command('resetUsers')
-      await createStartTopics(this, this.#startTopics, { replace: true })
+      await recreateStartTopics(this, this.#startTopics)
       return refill.fill()
     }
     return this.#reset.run({ ...refill, fill })
@@ -655,7 +663,8 @@ export class ClusterTab {
   }
 
   /** Closes the cluster in all tabs, and deletes its data. */
-  async destroy() {
+  async destroy(options = {}) {
+    refuseOptions(options)
     return transition('end', this.#storageKey, this.#ownership.destroy())
   }
 

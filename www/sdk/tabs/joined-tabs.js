@@ -82,6 +82,7 @@ export class Guests {
       version: TAB_VERSION,
       jobsVersion: JOBS_VERSION,
       epoch: this.#epoch,
+      unstoredSettings: this.#cluster.unstoredSettings,
       known: this.#feed.snapshot(),
       reach: this.#cluster.reach(),
     })

@@ -6,7 +6,7 @@
 //   opening -> owner      the lock was free, or this tab took it over
 //   opening -> joined     the owner let this tab join
 //   joined  -> waiting    the owner closed, crashed, handed over, or stopped responding
-//   joined  -> owner      this tab got the owner's lock, or took it over
+//   joined  -> owner      this tab got the owner's lock, or took it over, as it does to apply its settings
 //   waiting -> joined     another tab became the owner
 //   waiting -> owner      this tab got the lock
 //   owner   -> waiting    this tab handed over; or it was frozen, and another tab took the lock
@@ -44,10 +44,13 @@ import {
   READY_WAIT_MS,
   UNCHANGED,
   checkBrokers,
+  checkClusterId,
+  checkConfigs,
   isDeleted,
+  meetsSettings,
   nextEpoch,
   refused,
-  unmetSettings,
+  unstoredSettingsOf,
 } from '../cluster/index.js'
 import { markCached, unmarkCached } from './cached-tabs.js'
 import { hostOf } from './client-hosts.js'
@@ -73,6 +76,8 @@ const RETRY_MS = 3000
 /** This tab's role in one cluster, and the changes between owning and joining it. */
 export class Ownership {
   #options
+  /** Those that this tab was opened with. In `#options`, those of later owners replace them. */
+  #askedUnstored
   #feed
   #name
   #pool
@@ -173,6 +178,7 @@ export class Ownership {
    */
   constructor(options, feed) {
     this.#options = options
+    this.#askedUnstored = unstoredSettingsOf(options)
     this.#feed = feed
     this.#name = options.name
     this.#pool = new WorkerPool(options.workerUrl)
@@ -199,6 +205,11 @@ export class Ownership {
    */
   get storedAs() {
     return this.#options.storage === 'indexeddb' ? this.#name : undefined
+  }
+
+  /** @returns {string | number | undefined} */
+  get rabbitmqVersion() {
+    return this.#options.rabbitmqVersion
   }
 
   /** True if it was closed because its data is gone. */
@@ -276,14 +287,15 @@ export class Ownership {
     )
     this.closed.addEventListener('abort', unlisten)
 
-    const hold = (await this.#presence.claimIfFree()) ?? (takeOver && (await this.#takeLock()))
+    const free = await this.#presence.claimIfFree()
+    if (!free) checkConfigs(this.#options.config)
+    const hold = free ?? (takeOver && (await this.#takeLock()))
     if (hold && (await this.#becomeOwner(hold))) return
     this.closed.throwIfAborted()
 
     const unsharedReason = tabs === 'exclusive' ? undefined : whyUnshared()
     if (unsharedReason !== null) return this.#becomeOwnerOrFail(unsharedReason)
 
-    const requested = { ...this.#options }
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer
     await new Promise((resolve, reject) => {
@@ -302,15 +314,6 @@ export class Ownership {
       clearTimeout(timer)
       this.#opening = null
     })
-
-    const names = unmetSettings(this.settings, requested)
-    if (names.length === 0) return
-    // The owner has stored no settings, because it only looks at the cluster, as tabmq's page does. This tab is the
-    // first to bring some, so it takes over to apply them.
-    if (!this.settings) return this.takeOver()
-    console.warn(
-      `tabmq: another tab runs the cluster '${this.#name}', so these settings have no effect: ${names.join(', ')}. To apply them, pass takeOver: true.`,
-    )
   }
 
   /**
@@ -396,7 +399,7 @@ export class Ownership {
   }
 
   /**
-   * A tab that inherits the cluster continues with the stored settings, whatever it has asked for at its start.
+   * What this tab has asked for has happened. If it inherits the cluster, it must not undo what later tabs ask for.
    * @param {{ settings: import('../cluster/settings.js').Settings | null, clusterId?: string }} cluster
    */
   #adoptSettings({ settings, clusterId }) {
@@ -567,18 +570,23 @@ export class Ownership {
    * @param {MessagePort} port
    */
   #join(port) {
-    const requested = this.#options.brokers
+    /** @type {import('../cluster/settings.js').UnstoredSettings} */
+    let unstored = {}
+    const { brokers } = this.#options
     const joined = (this.#joined = new Joined({
       port,
       feed: this.#feed,
       presence: this.#presence,
       isBusy: () => this.#presence.isOwnerBusy(),
-      welcomed: ({ version, jobsVersion = 0, epoch, known }) => {
+      welcomed: ({ version, jobsVersion = 0, epoch, known, unstoredSettings = {} }) => {
         if (version !== TAB_VERSION) this.#failToJoin(otherVersion(RELOAD_OTHER))
         if (version !== TAB_VERSION || epoch < this.#epoch) return false
         this.#epoch = epoch
         this.#ownerJobsVersion = jobsVersion
         this.#options.brokers = undefined
+        unstored = unstoredSettings
+        // This can't wait for `ready`, because the owner may let this tab start the queue server before.
+        Object.assign(this.#options, unstored, this.#opening && this.#askedUnstored)
         this.#feed.load(known)
         joined.departed(this.#departed)
         if (this.#role === 'opening') return true
@@ -587,10 +595,16 @@ export class Ownership {
         return true
       },
       ready: ({ created, settings, clusterId }) => {
-        this.#adoptSettings({ settings, clusterId })
         this.#role = 'joined'
         try {
-          if (this.#opening) checkBrokers(this.#name, requested, this.#feed.model.brokers.size, created)
+          if (this.#opening) {
+            checkBrokers(this.#name, brokers, this.#feed.model.brokers.size, created)
+            checkClusterId(this.#name, this.#options.clusterId, clusterId)
+            const { profile, config } = this.#options
+            if (!meetsSettings(settings, unstored, { profile, config, ...this.#askedUnstored }))
+              return void this.#takeOverForSettings()
+          }
+          this.#adoptSettings({ settings, clusterId })
           this.#opening?.resolve()
         } catch (error) {
           this.#opening?.reject(error)
@@ -599,6 +613,22 @@ export class Ownership {
       queues: this.#fromQueues,
       ended: (reason) => this.#onOwnerLinkEnded(joined, reason),
     }))
+  }
+
+  /**
+   * Brokers read their settings when they start, so a tab that opens the cluster with other ones starts them anew. If
+   * another tab gets in between, this one joins it and compares again.
+   */
+  async #takeOverForSettings() {
+    // The router of the queues reads this option to choose the host.
+    this.#options.takeOver = true
+    try {
+      const hold = await this.#takeLock(undefined, () => !this.#opening)
+      if (hold) await this.#inherit(hold)
+      else if (!this.#joined) this.#waitForOwnership()
+    } catch (error) {
+      this.#opening?.reject(error)
+    }
   }
 
   /**
@@ -659,10 +689,11 @@ export class Ownership {
   /**
    * Takes the lock, unless this tab becomes the owner or closes meanwhile.
    * @param {string} [from] a silent owner
+   * @param {() => boolean} [isNeedless]
    */
-  #takeLock(from) {
+  #takeLock(from, isNeedless = () => false) {
     return this.#lock.take(from, {
-      isNeedless: () => this.closed.aborted || this.#ownedCluster !== null,
+      isNeedless: () => this.closed.aborted || this.#ownedCluster !== null || isNeedless(),
       beforeAsking: () => this.#search?.stop(),
       // If the link is still open, the owner has not responded.
       beforeStealing: () => this.#joined?.end('silent'),

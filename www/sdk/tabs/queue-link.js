@@ -38,6 +38,9 @@ export function queueLink(cluster, feed, ownership) {
     resets: () => resets,
     onReset,
     storedAs: 'storedAs' in ownership ? ownership.storedAs : undefined,
+    get rabbitmqVersion() {
+      return 'rabbitmqVersion' in ownership ? ownership.rabbitmqVersion : undefined
+    },
     isDeleted: () => 'isDeleted' in ownership && ownership.isDeleted,
     journal() {
       refreshServers()

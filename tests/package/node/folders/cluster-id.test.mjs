@@ -6,19 +6,18 @@ import { open } from '../../../support/node.mjs'
 import { configsOf } from '../../options/tools.mjs'
 import { scratch } from './folder-tools.mjs'
 
-test('a new cluster gets the clusterId, and a stored one keeps its own', async (t) => {
-  const warn = t.mock.method(console, 'warn', () => {})
+test('a new cluster gets the clusterId, and a stored one refuses another', async (t) => {
   const dataDir = scratch(t)
   const longest = '='.repeat(64)
-  for (const clusterId of [longest, longest, 'another']) {
+  for (const clusterId of [longest, longest, undefined]) {
     const cluster = await open(t, { brokers: 1, config: {}, dataDir, clusterId })
     assert.equal((await cluster.kafka().admin().describeCluster()).clusterId, longest)
     await cluster.close()
+    await assert.rejects(createCluster({ dataDir, clusterId: 'another' }), {
+      option: 'clusterId',
+      message: /has the id =/,
+    })
   }
-  assert.deepEqual(
-    warn.mock.calls.map((call) => call.arguments[0]),
-    [`tabmq: the stored cluster keeps its id ${longest}. Only a new one gets another`],
-  )
   for (const clusterId of ['', 'a b', `${longest}=`])
     await assert.rejects(createCluster({ clusterId }), { name: 'TabmqOptionError', option: 'clusterId' })
 })
