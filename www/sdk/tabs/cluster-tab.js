@@ -5,7 +5,6 @@ import {
   PORT_MAX,
   QUEUE_LINK,
   JOBS_LINK,
-  JOURNAL_TOPIC,
   TabmqOptionError,
   abortSignal,
   brokerOf,
@@ -293,18 +292,15 @@ export class ClusterTab {
 
   async #waits() {
     const { Waits } = await importWaits()
-    if (this.#madeWaits) return this.#madeWaits
-    const workers = (this.#queueLink.jobWorkers ??= new Map())
-    const waits = new Waits(
+    return (this.#madeWaits ??= new Waits(
       {
         progress: async (question) => this.#ownership.command('progress', question),
         nextTurn: async (turns, pauseMs) => this.#ownership.command('nextTurn', turns, pauseMs),
+        clientHost: () => this.#ownership.host,
       },
       this.closed,
-      workers,
-    )
-    this.#feed.watch(({ type, topic }) => type === 'topicDeleted' && topic === JOURNAL_TOPIC && waits.forgetQueues())
-    return (this.#madeWaits = waits)
+      (this.#queueLink.jobWorkers ??= new Map()),
+    ))
   }
 
   /** @type {Api['waitFor']} */
@@ -588,7 +584,6 @@ export class ClusterTab {
       return this.#unfinished.alone(reset, { signal, resets: !keepDefinitions })
     }, signal)
 
-    this.#madeWaits?.renewPatience()
     this.#hasJustReset = !keepDefinitions
     nextTask(() => (this.#hasJustReset = false))
   }
