@@ -1,5 +1,8 @@
 // Migrates queues over AMQP, with tabmq as the target. `make compare` runs the same cases with RabbitMQ.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer, request } from 'node:http'
+import { text } from 'node:stream/consumers'
 import { after, test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { connectKafka, createCluster, migrate } from '../../../dist/sdk/node.js'
@@ -81,6 +84,29 @@ test('an address of the wrong server or protocol is refused, and nothing is writ
     await assert.rejects(migrate({ from, to: amqpUrl, managementUrl: 'none', ...options }), error)
   assert.equal(await apiOf(target)('GET', 'queues/%2F/mixed-up'), undefined)
   assert.equal(await source.api('GET', 'exchanges/%2F/tabmq.migrate'), undefined)
+})
+
+test('a user moves to a target that shows password hashes only in its definitions, as RabbitMQ 4.4 does', async (t) => {
+  const hiding = createServer((asked, response) => {
+    const { method, headers, url = '' } = asked
+    const forwarded = request(new URL(url, managementUrl), { method, headers }, async (answer) => {
+      const body = await text(answer)
+      const hidden = body.replace(/"password_hash":"[^"]*"/g, '"has_password":true')
+      response.writeHead(Number(answer.statusCode)).end(url.startsWith('/api/users') ? hidden : body)
+    })
+    asked.pipe(forwarded)
+  }).listen(0, '127.0.0.1')
+  await once(hiding, 'listening')
+  defer(t, () => hiding.close())
+  const source = await openSource(t)
+  await source.api('PUT', 'users/hidden', { password: 'first', tags: '' })
+  const { port } = /** @type {import('node:net').AddressInfo} */ (hiding.address())
+  const move = () => migrate({ from: source.cluster, to: amqpUrl, managementUrl: `http://127.0.0.1:${port}` })
+
+  await move()
+  assert.equal((await move()).items.find(({ name }) => name === 'hidden')?.action, 'none')
+  await apiOf(target)('PUT', 'users/hidden', { password: 'second', tags: '' })
+  await assert.rejects(move(), /user 'hidden': exists on the target, and differs in: password hash/)
 })
 
 test("the management API's address is derived only from the usual ports", () => {

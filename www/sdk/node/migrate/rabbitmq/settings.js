@@ -163,6 +163,11 @@ export class Settings {
   #context
   /** @type {Setting[]} */
   #pending = []
+  /**
+   * The target's definitions, which are exported at most once for the plan, and once to verify.
+   * @type {Promise<{ users?: Json[] } | undefined> | undefined}
+   */
+  #exported
 
   /** @param {Context} context */
   constructor(context) {
@@ -181,7 +186,7 @@ export class Settings {
    * @param {boolean} [isNew] its virtual host does not exist yet
    */
   async plan(setting, done, isNew = false) {
-    const { api, findings, settings } = this.#context
+    const { findings, settings } = this.#context
     const { kind, name, path, body, tag } = setting
     const list = (/** @type {'create' | 'reuse' | 'none'} */ action) =>
       void findings.items.push({ kind, name, action, counts: {} })
@@ -192,8 +197,7 @@ export class Settings {
 
     const isDone = done.has(digestOf(path, body))
     if (isDone && setting.mayVanish) return list('none')
-    /** @type {Json | undefined} */
-    const existing = isNew ? undefined : await api?.get(path)
+    const existing = isNew ? undefined : await this.#read(setting)
     const differences = existing ? setting.differences(existing) : []
     if (differences.length > 0) {
       const text = `exists on the target, and differs in: ${differences.join(', ')}. Delete it on one side, or make them equal`
@@ -211,13 +215,28 @@ export class Settings {
   }
 
   async verify() {
-    for (const { kind, name, path, differences, mayVanish } of this.#pending) {
-      /** @type {Json | undefined} */
-      const existing = await this.#context.api?.get(path)
+    this.#exported = undefined
+    for (const setting of this.#pending) {
+      const { kind, name, differences, mayVanish } = setting
+      const existing = await this.#read(setting)
       const fields = existing ? differences(existing) : []
       if (existing ? fields.length === 0 : mayVanish) continue
       const how = existing ? `differs on the target in: ${fields.join(', ')}` : 'is missing on the target'
       throw new KafkaJSNonRetriableError(`The ${kind} '${name}' ${how}`)
     }
+  }
+
+  /**
+   * The setting as the target has it. From RabbitMQ 4.4 on, only the export of the definitions has a user's hash.
+   * @param {Setting} setting
+   * @returns {Promise<Json | undefined>}
+   */
+  async #read({ kind, name, path }) {
+    const { api } = this.#context
+    /** @type {Json | undefined} */
+    const existing = await api?.get(path)
+    if (kind !== 'user' || !existing || 'password_hash' in existing) return existing
+    const definitions = await (this.#exported ??= api?.get('definitions'))
+    return { ...existing, password_hash: definitions?.users?.find((user) => user.name === name)?.password_hash }
   }
 }
