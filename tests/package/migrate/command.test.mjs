@@ -85,6 +85,26 @@ test('flags choose what moves', async (t) => {
   assert.match(await planned('--topic', 'orders', '--no-groups', '--queues', '--allow-loss'), /^0: orders,__queues/)
 })
 
+test("the management APIs' passwords come from the environment", async (t) => {
+  const [source, target] = await Promise.all([side(t), side(t)])
+  const listen = async ({ cluster }, users) => {
+    const listening = await cluster.listen({ port: 0, amqpPort: 0, managementPort: 0, users })
+    const [name] = Object.keys(users)
+    const named = (url) => `${new URL(url).protocol}//${name}@${new URL(url).host}`
+    return { broker: listening[0], amqp: named(listening.amqpUrl), api: named(listening.managementUrl) }
+  }
+  const [from, to] = await Promise.all([listen(source, { ann: 'a/b@1' }), listen(target, { bob: 'secret-2' })])
+  await (await openQueues(source.cluster)).api('PUT', '/api/queues/%2F/jobs', { durable: true })
+  const args = [from.broker, '--to', to.amqp, '--management-url', to.api, '--source-management-url', from.api]
+  const run = (env) =>
+    start(t, [...args, '--source-user', 'ann', '--dry-run'], { TABMQ_AMQP_PASSWORD: 'secret-2', ...env }).ended
+
+  const planned = await run({ TABMQ_SOURCE_PASSWORD: 'a/b@1' })
+  assert.equal(planned.status, 0, planned.out + planned.err)
+  const refused = await run({ TABMQ_SOURCE_PASSWORD: 'a/b@1', TABMQ_SOURCE_MANAGEMENT_PASSWORD: 'wrong' })
+  assert.match(refused.err, /whoami of user 'ann' with HTTP 401/)
+})
+
 test('Ctrl-C ends the command, which then resumes', async (t) => {
   const [source, target] = await Promise.all([side(t), side(t)])
   const [[from], [to]] = await Promise.all([source, target].map(({ cluster }) => cluster.listen({ port: 0 })))
@@ -118,6 +138,7 @@ test('wrong arguments are named, without a password', async (t) => {
     [[plain, '--to', plain, '--to', guarded], 2, /--to: only one Kafka cluster/],
     [[plain, '--to', 'amqp://ann:sec/ret@localhost'], 2, /--to: is no valid URL/],
     [[plain, '--to', 'amqp://ann@localhost'], 2, /TABMQ_AMQP_PASSWORD/],
+    [[plain, '--to', plain, '--source-management-url', 'http://ann@localhost'], 2, /TABMQ_SOURCE_MANAGEMENT_PASSWORD/],
     [[plain, '--to', plain, '--queues', '--no-queues'], 2, /--queues: contradicts --no-queues/],
     [[plain, '--to', plain, '--ca', COMMAND + '.absent'], 2, /--ca: .* can't be read/],
     [[plain, '--to', plain], 2, /--to: must be another cluster/],

@@ -8,6 +8,11 @@ import { helpOf } from './help.js'
 import { saslOf } from './login-flags.js'
 
 const LOGIN_FLAGS = /** @type {const} */ (['user', 'mechanism', 'tls', 'ca'])
+/** The variables with the password of a management API. The first one that is set counts. */
+const API_PASSWORDS = {
+  'management-url': ['TABMQ_MANAGEMENT_PASSWORD', 'TABMQ_AMQP_PASSWORD'],
+  'source-management-url': ['TABMQ_SOURCE_MANAGEMENT_PASSWORD', 'TABMQ_SOURCE_PASSWORD'],
+}
 
 /**
  * The flag for an option of `migrate`, where the names differ.
@@ -87,8 +92,8 @@ export function flagsOf(args) {
       dryRun: values['dry-run'],
       allowLoss: values['allow-loss'],
       ca: usesCaForRabbitmq ? certificateOf(values.ca, '--ca') : undefined,
-      managementUrl: values['management-url'],
-      sourceManagementUrl: values['source-management-url'],
+      managementUrl: apiUrlOf(values, 'management-url'),
+      sourceManagementUrl: apiUrlOf(values, 'source-management-url'),
     },
   }
 }
@@ -131,10 +136,30 @@ function certificateOf(path, flag) {
 /** @param {string} text */
 function rabbitmqUrlOf(text) {
   if (!URL.canParse(text)) wrong('--to: is no valid URL. Percent-encode special characters in the password')
+  return withPassword(text, '--to', ['TABMQ_AMQP_PASSWORD'])
+}
+
+/**
+ * `migrate` itself judges a value that is no URL.
+ * @param {Values} values
+ * @param {keyof typeof API_PASSWORDS} name
+ */
+function apiUrlOf(values, name) {
+  const text = values[name]
+  return text && URL.canParse(text) ? withPassword(text, `--${name}`, API_PASSWORDS[name]) : text
+}
+
+/**
+ * Completes a URL that has a user, but no password, from the environment.
+ * @param {string} text
+ * @param {string} flag
+ * @param {string[]} variables
+ */
+function withPassword(text, flag, variables) {
   const url = new URL(text)
   if (url.username && !url.password) {
-    const password = process.env.TABMQ_AMQP_PASSWORD ?? ''
-    if (!password) wrong('--to: the URL has a user, but no password. Set TABMQ_AMQP_PASSWORD')
+    const password = variables.map((name) => process.env[name]).find(Boolean) ?? ''
+    if (!password) wrong(`${flag}: the URL has a user, but no password. Set ${variables[0]}`)
     url.password = encodeURIComponent(password)
   }
   return url.href
