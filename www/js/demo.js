@@ -12,8 +12,8 @@ import { ensureTopic, kafkaRegistry, kafkaServices } from './work/services.js'
 export const TOPIC = DEMO.outputs[0].name
 const GROUP = 'baristas'
 const OFFSETS_TOPIC = '__consumer_offsets'
-/** The demo may run for days, so old records are deleted. */
-export const CONFIG = { 'retention.bytes': '2000000', 'segment.bytes': '500000' }
+/** The demo may run for days, so old records are deleted. A stored cluster lacks Kafka's week, which learners should see. */
+export const CONFIG = { 'retention.ms': '604800000', 'retention.bytes': '2000000', 'segment.bytes': '500000' }
 const BARISTAS = { name: 'barista', instances: 2, inputs: DEMO.outputs, options: { group: GROUP } }
 export const SERVICES = [BARISTAS, DEMO]
 

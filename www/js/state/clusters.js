@@ -17,7 +17,6 @@ const INT_MAX = 2 ** 31 - 1
 const DELETE_NOTHING = {
   'log.retention.check.interval.ms': Number.MAX_SAFE_INTEGER,
   'log.cleaner.enable': false,
-  'offsets.retention.minutes': INT_MAX,
   'producer.id.expiration.ms': INT_MAX,
   'transaction.remove.expired.transaction.cleanup.interval.ms': INT_MAX,
 }

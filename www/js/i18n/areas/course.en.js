@@ -26,7 +26,7 @@ export default {
     'To correct a record, you write a new one. Compaction may later remove the older records with the same key, but it never edits a record.',
   'learn.retention.title': 'Records are kept for a week, whether or not anyone reads them',
   'learn.retention.text':
-    'Reading does not remove anything, so several groups can read the same topic. The config retention.ms sets how long records are kept. Kafka deletes a whole segment at a time, once its newest record has expired.',
+    'Reading does not remove anything, so several groups can read the same topic. The config retention.ms sets how long records are kept. Kafka deletes a whole segment at a time, once its newest record has expired. The week is Kafka’s default, and the demo topic has it. Other topics that tabmq stores keep their records until you set a retention.',
   'learn.disk.title': 'Records are stored on disk and survive a restart',
   'learn.disk.text':
     'A broker writes each record to a file. Even if all brokers stop and start again, the records are still there, and each group continues where it left off.',

@@ -20,7 +20,7 @@ export default {
     'An earlier version of tabmq created this cluster without storing its settings, so retention and compaction are off until its own app opens it.',
   'shell.adopt': "Use this page's settings",
   'shell.adoptText':
-    'Retention and compaction start again. Records older than 7 days are deleted, unless their topic has its own retention.',
+    'Retention and compaction start again. Old records are deleted only where a retention has been set.',
   'shell.openHere': 'Open it here',
   'shell.waiting': 'The tab that ran the brokers is gone. They start again in this tab or another one.',
   'shell.startingHere': 'The brokers are starting in this tab.',

@@ -33,7 +33,7 @@ export default {
   'topics.purging': 'Emptying {topic}…',
   'topics.purged': 'Emptied {topic}.',
   'topics.notPurged':
-    'To empty {topic}, first set its cleanup.policy to compact,delete. Set it back afterwards, or retention will delete its keys.',
+    'To empty {topic}, first set its cleanup.policy to compact,delete. Set it back afterwards, or a retention can delete its keys.',
   'topics.delete': 'Delete',
   'topics.deleteTopic': 'Delete topic {topic}',
   'topics.deleteTitle': 'Delete topic {topic}?',
