@@ -147,10 +147,17 @@ test('a cluster whose catalog alone was deleted opens with its brokers and recor
   await reopen({ profile: 'lab' })
   const found = await page.evaluate(async () => {
     const cluster = globalThis.cluster
-    return [cluster.brokers().length, (await cluster.kafka().admin().fetchTopicOffsets('t'))[0].high]
+    const admin = cluster.kafka().admin()
+    const { resources } = await admin.describeConfigs({
+      resources: [{ type: 2, name: 't', configNames: ['retention.ms'] }],
+    })
+    return [
+      cluster.brokers().length,
+      (await admin.fetchTopicOffsets('t'))[0].high,
+      resources[0].configEntries[0].configValue,
+    ]
   })
-  assert.deepEqual(found, [3, '1'])
-  assert.equal(await page.evaluate(() => globalThis.cluster.settings.config['log.retention.ms']), '-1')
+  assert.deepEqual(found, [3, '1', '-1'])
 })
 
 test('a second tab of the page opens, whichever events were the last ones', LONG, async (t) => {

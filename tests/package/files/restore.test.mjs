@@ -172,6 +172,10 @@ test('a file that lacks a part, or differs from its manifest, is refused, also i
     await refuses(changed(change), message)
   const padded = (bytes) => ({ ...files, 'manifest.json': strToU8(strFromU8(files['manifest.json']).padEnd(bytes)) })
   await assert.rejects(cluster.restore(zipSync(padded(64e6 + 1), { level: 0 })), /larger than the limit: 64 MB/)
+  // Unpacking would find that the file is shorter than its header says, so this error shows that nothing is unpacked.
+  const inflating = Buffer.from(zipSync({ 'manifest.json': strToU8('{}') }))
+  inflating.writeUInt32LE(1.8e9, inflating.indexOf('PK\x01\x02') + 24)
+  await assert.rejects(cluster.restore(inflating), /larger than the limit: 64 MB/)
   const inFolder = Object.fromEntries(Object.entries(files).map(([path, bytes]) => [`shop.tabmq/${path}`, bytes]))
   for (const whole of [changed(asVersion2), padded(64e6), { ...inFolder, 'shop.tabmq/.DS_Store': strToU8('x') }]) {
     await cluster.restore(zipSync(whole, { level: 0 }))

@@ -148,7 +148,7 @@ test("a running source's lost commits need consent, and a hole is no old record"
   const dataDir = scratch(t)
   const cluster = await openOne(t, {
     dataDir,
-    config: { 'offsets.topic.num.partitions': 1 },
+    config: { 'offsets.topic.num.partitions': 1, 'log.retention.hours': 168 },
     topics: ['orders', 'whole'],
   })
   await sendTo(cluster.kafka().producer(), 'orders', '<lost>')

@@ -138,9 +138,22 @@ export function compare({ topic, partitions }, index, files, facts) {
 /** @param {string} place @param {ConstructorParameters<typeof TabmqSnapshotError>[0]} why @param {string} [detail] */
 const failure = (place, why, detail) => new TabmqSnapshotError(why, { file: MANIFEST, place, detail })
 
+/** @param {number} bytes */
+function checkSize(bytes) {
+  if (bytes > MANIFEST_BYTES_MAX) throw failure('', 'large', `${MANIFEST_BYTES_MAX / 1e6} MB`)
+}
+
+/**
+ * Refuses a .zip before anything is unpacked, unless it has a manifest of a size that can be read.
+ * @param {Map<string, import('../zip/format.js').Entry>} entries by path
+ */
+export function checkManifestSize(entries) {
+  checkSize(entries.get(manifestIn([...entries.keys()]))?.size ?? 0)
+}
+
 /** @param {Files[string]} bytes @returns {Manifest} */
 export function parseManifest(bytes) {
-  if (bytes.length > MANIFEST_BYTES_MAX) throw failure('', 'large', `${MANIFEST_BYTES_MAX / 1e6} MB`)
+  checkSize(bytes.length)
   let found
   try {
     found = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes.subarray(0, bytes.length)))

@@ -14,14 +14,14 @@ import {
   tagOf,
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
-import { unpackInSteps } from '../zip/index.js'
+import { entriesIn, unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
-import { configsToRestore } from './inherited-configs.js'
+import { configsToRestore, keepsOldRecords } from './inherited-configs.js'
 import { checkJobFiles, putIntoJournal, withJobFiles } from './job-files.js'
-import { compare, folderOf, read } from './manifest.js'
+import { checkManifestSize, compare, folderOf, read } from './manifest.js'
 import { replaceableTopics } from './replaceable-topics.js'
 import { brokersLimit, checkRestorable, runningBrokers } from './restorable.js'
 import { withoutMembers } from './running-app.js'
@@ -116,8 +116,11 @@ export async function restore(cluster, file, given, target) {
     let replaced = resets ? [] : await checkConflicts(admin, manifest)
 
     const count = manifest.topics.length
+    const brokersKeep = await keepsOldRecords(cluster.brokers(), admin)
     /** @type {Topic[]} */
     const topics = []
+    /** @type {string[]} */
+    const keptForever = []
     let jobsWithoutFiles = 0
     for (const [index, entry] of manifest.topics.entries()) {
       const { topic, configs, partitions } = entry
@@ -134,7 +137,10 @@ export async function restore(cluster, file, given, target) {
         throw error
       })
       compare(entry, index, files[topic], facts)
-      topics.push({ ...entry, configs: configsToRestore({ ...entry, facts }), files: files[topic], facts })
+      const restored = configsToRestore({ ...entry, facts }, brokersKeep)
+      const savedRetention = configs['retention.ms'] ?? entry.inherited?.['retention.ms']
+      if (restored['retention.ms'] === '-1' && savedRetention !== '-1') keptForever.push(topic)
+      topics.push({ ...entry, configs: restored, files: files[topic], facts })
       if (topic === JOURNAL_TOPIC) jobsWithoutFiles = checkJobFiles(topics[index], jobFiles, !storedAs)
     }
 
@@ -159,7 +165,6 @@ export async function restore(cluster, file, given, target) {
         const summary = await writer.finish()
         await commit()
 
-        const keptForever = topics.filter(({ configs }) => !configs['retention.ms']).map(({ topic }) => topic)
         if (keptForever.length > 0) given[KEPT_FOREVER]?.(keptForever)
         if (manifest.salvaged) given[SALVAGED]?.()
         const { missing = [], outlasted } = manifest
@@ -266,11 +271,14 @@ async function makeRoomForJournal(admin, isEmpty) {
  * @param {Uint8Array} file
  * @param {AbortSignal} [signal]
  */
-function unzipped(file, signal) {
-  return unpackInSteps('the file', file, signal).catch((error) => {
+async function unzipped(file, signal) {
+  try {
+    checkManifestSize(entriesIn('the file', file))
+    return await unpackInSteps('the file', file, signal)
+  } catch (error) {
     signal?.throwIfAborted()
-    throw new TabmqSnapshotError('zip', { detail: error.message })
-  })
+    throw error instanceof TabmqSnapshotError ? error : new TabmqSnapshotError('zip', { detail: error.message })
+  }
 }
 
 /** Writes checked topics and groups, and remembers how to undo that. */

@@ -55,13 +55,15 @@ export async function importTopic(cluster, topic, files, given) {
   const configEntries = options.configEntries
   const own = Object.fromEntries(configEntries.map(({ name, value }) => [name, value]))
   const facts = await checkFiles(givenFiles(files), options)
-  return writeTopic(cluster, topic, files, facts, { ...options, configs: { ...neededConfigs(facts), ...own } })
+  // The files don't say how long the topic kept its records, and Kafka's default would delete the old ones.
+  const configs = { 'retention.ms': '-1', ...neededConfigs(facts), ...own }
+  return writeTopic(cluster, topic, files, facts, { ...options, configs })
 }
 
-/** The configs with which a topic takes the records of its files, and keeps them. @param {Facts} facts */
+/** The configs with which a topic takes the records of its files. @param {Facts} facts */
 export function neededConfigs({ batchBytesMax, partitions }) {
   /** @type {Record<string, string>} */
-  const configs = { 'retention.ms': '-1' }
+  const configs = {}
   if (batchBytesMax > BATCH_BYTES_DEFAULT) configs['max.message.bytes'] = String(batchBytesMax)
   if (batchBytesMax > SEGMENT_BYTES_LEAST) configs['segment.bytes'] = String(batchBytesMax)
   if (partitions.some(({ newest }) => newest > Date.now() + AHEAD_MS_DEFAULT))

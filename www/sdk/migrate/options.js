@@ -43,7 +43,7 @@ const OPTIONS = {
 /** @param {unknown} given */
 export function optionsOf(given) {
   const { to, ...options } = check(given ?? {}, OPTIONS)
-  const { kafka, rabbitmq } = targetsOf(to)
+  const { kafka, kafkaTarget, rabbitmq } = targetsOf(to)
   const topics = namesOf(options.topics, 'topics', topicOf)
   const groups = namesOf(options.groups, 'groups', groupOf)
   if (topics?.includes(JOURNAL_TOPIC))
@@ -58,7 +58,7 @@ export function optionsOf(given) {
   if (rabbitmq && !queues) throw new TabmqOptionError('queues', 'only queues can move to RabbitMQ')
   if (options.sourceManagementUrl && !queues)
     throw new TabmqOptionError('sourceManagementUrl', 'is only for moving queues')
-  return { ...options, kafka, rabbitmq, topics, groups, queues }
+  return { ...options, kafka, kafkaTarget, rabbitmq, topics, groups, queues }
 }
 
 /**
@@ -85,18 +85,18 @@ function groupOf(name, option) {
  * @param {unknown} to
  */
 function targetsOf(to) {
-  /** @type {Kafka[]} */
+  /** @type {{ kafka: Kafka, kafkaTarget: Partial<import('../index.js').Cluster> }[]} */
   const clusters = []
   /** @type {string[]} */
   const urls = []
   for (const target of [to].flat()) {
     const cluster = Object(target)
     const kafka = typeof cluster.kafka === 'function' ? cluster.kafka({ clientId: 'tabmq-migrate' }) : target
-    if (kafka instanceof Kafka) clusters.push(kafka)
+    if (kafka instanceof Kafka) clusters.push({ kafka, kafkaTarget: cluster })
     else if (typeof target === 'string' && /^amqps?:\/\//i.test(target)) urls.push(target)
     else throw new TabmqOptionError('to', 'must be a cluster of tabmq, what connectKafka returns, or an amqp:// URL')
   }
   if (clusters.length > 1 || urls.length > 1 || clusters.length + urls.length === 0)
     throw new TabmqOptionError('to', 'must be one Kafka cluster, one RabbitMQ URL, or one of each')
-  return { kafka: clusters.at(0), rabbitmq: urls.at(0) }
+  return { ...clusters.at(0), rabbitmq: urls.at(0) }
 }

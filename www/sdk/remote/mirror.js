@@ -13,6 +13,7 @@ import {
 } from '../base/index.js'
 import { asking, closingForMany } from '../platform/index.js'
 import { Kafka } from '../kafka/index.js'
+import { keepsOldRecords } from '../files/index.js'
 import { MirroredTopic } from './mirrored-topic.js'
 
 const OPTIONS = {
@@ -43,6 +44,7 @@ export async function mirror(given) {
       [clusters.source, clusters.target].map((kafka) => clusterId(kafka, signal)),
     )
     if (sourceId === targetId) throw new TabmqOptionError('to', 'must be another cluster')
+    const targetKeeps = await isKeepingCluster(to, clusters.target, signal)
 
     // The first failure ends the copies of all topics.
     const ending = closingForMany()
@@ -54,6 +56,7 @@ export async function mirror(given) {
           ...clusters,
           topic,
           id: `mirror.${sourceId}.${topic}`,
+          targetKeeps,
           follow,
           onProgress,
           signal: ending.signal,
@@ -81,6 +84,20 @@ function kafkaOf(end, option) {
   const kafka = typeof end?.kafka === 'function' ? end.kafka({ clientId: 'tabmq-mirror' }) : end
   if (kafka instanceof Kafka) return kafka
   throw new TabmqOptionError(option, 'must be a cluster of tabmq, or what connectKafka returns')
+}
+
+/**
+ * True for a cluster of tabmq that keeps old records by default. Other clusters are not asked, because reading their
+ * brokers' configs needs a permission.
+ * @param {Partial<import('../index.js').Cluster>} end as the user has given it
+ * @param {Kafka} kafka its clients
+ * @param {AbortSignal | undefined} signal
+ */
+export async function isKeepingCluster(end, kafka, signal) {
+  const brokers = end.brokers?.()
+  if (!brokers) return false
+  const admin = kafka.admin({ signal })
+  return keepsOldRecords(brokers, admin).finally(() => admin.disconnect().catch(() => {}))
 }
 
 /**

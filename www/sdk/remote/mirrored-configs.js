@@ -1,6 +1,7 @@
 // The copy of a topic gets the configs that are in effect in the source, so that neither cluster's defaults decide what
 // happens to the records.
 import { ConfigResourceTypes, ConfigSource, KafkaJSNonRetriableError } from '../base/index.js'
+import { DEFAULT_RETENTIONS } from '../files/index.js'
 import { REFUSALS, acceptedForm, topicSpecOf } from './topic-policy.js'
 
 /** If one of these configs differed, the copy would lose records or timestamps that the source keeps. */
@@ -33,6 +34,8 @@ const FOR_OLD_RECORDS = {
   'message.timestamp.type': 'CreateTime',
   'message.timestamp.before.max.ms': '9223372036854775807',
 }
+/** The most topics that a warning names. */
+const NAMES_MAX = 10
 
 /**
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
@@ -48,6 +51,7 @@ const FOR_OLD_RECORDS = {
  * @property {Admin} target
  * @property {string} topic
  * @property {number} numPartitions
+ * @property {boolean} targetKeeps the target is a cluster of tabmq that keeps old records by default
  * @property {import('../kafka/common/logger.js').Logger} log
  */
 
@@ -75,12 +79,46 @@ export async function effectiveConfigs(admin, name) {
 }
 
 /**
+ * Leaves out a retention that nobody has chosen, for a target that keeps old records by default.
+ * @param {EffectiveConfigs} configs
+ * @returns {EffectiveConfigs}
+ */
+export function withoutDefaultRetention(configs) {
+  const { 'retention.ms': retention, ...copied } = configs.copied
+  return DEFAULT_RETENTIONS.includes(retention) && !configs.set.includes('retention.ms')
+    ? { ...configs, copied }
+    : configs
+}
+
+/**
+ * True if the copy gets an unlimited retention that nobody has set for the topic, as in a stored cluster.
+ * @param {EffectiveConfigs} configs
+ */
+export const copiesUnlimitedDefault = ({ copied, set }) =>
+  copied['retention.ms'] === '-1' && !set.includes('retention.ms')
+
+/**
+ * The warning for the topics of which `copiesUnlimitedDefault` is true.
+ * @param {string[]} topics
+ */
+export function unlimitedDefaultWarning(topics) {
+  const names = topics.slice(0, NAMES_MAX).map((topic) => `'${topic}'`)
+  const more = topics.length > NAMES_MAX ? ` and ${topics.length - NAMES_MAX} more` : ''
+  return (
+    `The source keeps old records by default, so these topics get retention.ms=-1 on the target: ${names.join(', ')}${more}. ` +
+    'To limit their growth, set a retention there after the copy'
+  )
+}
+
+/**
  * Creates the topic on the target. Resolves with false if it exists there, and then leaves its configs as they are.
  * @param {Copy} copy
  */
 export async function createCopy(copy) {
-  const { source, target, topic, numPartitions } = copy
-  const configs = { ...(await effectiveConfigs(source, topic)).copied, ...FOR_OLD_RECORDS }
+  const { source, target, topic, numPartitions, targetKeeps, log } = copy
+  const effective = await effectiveConfigs(source, topic)
+  const ofSource = targetKeeps ? withoutDefaultRetention(effective) : effective
+  const configs = { ...ofSource.copied, ...FOR_OLD_RECORDS }
   const wanted = { topic, numPartitions, replicationFactor: -1, configs }
 
   // A refusal is ignored if the topic exists, because using a topic needs no permission to create it.
@@ -95,6 +133,7 @@ export async function createCopy(copy) {
     return acceptedForm(target, wanted).then((accepted) => createAccepted(copy, accepted), falseIfExists)
   })
   if (!isNew) await warnOfDifferences(copy, configs)
+  else if (copiesUnlimitedDefault(ofSource)) log.warn(unlimitedDefaultWarning([topic]))
   return isNew
 }
 

@@ -10,7 +10,7 @@
 // Version 1 of this state is the offsets alone, as an admin can set them. Later ones have `{"version":2}` as metadata.
 import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSTimeout, parseCommitMetadata } from '../base/index.js'
 import { asking, sleep, within } from '../platform/index.js'
-import { Kafka, askAllUntil, topicIdOf } from '../kafka/index.js'
+import { Kafka, askAllUntil, decodeBatches, topicIdOf } from '../kafka/index.js'
 import {
   STALL_TIMEOUT_MS,
   appendChunk,
@@ -20,6 +20,7 @@ import {
   packingOf,
   partitionsOf,
   readChunk,
+  retentionOf,
   warnOfOpenTransaction,
 } from './copier/index.js'
 import { createCopy } from './mirrored-configs.js'
@@ -50,6 +51,7 @@ const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
  * @property {Kafka} target
  * @property {string} topic
  * @property {string} id the transactional id
+ * @property {boolean} targetKeeps see mirrored-configs.js
  * @property {boolean} follow
  * @property {((progress: { topic: string, records: number, left: number }) => void) | undefined} onProgress
  * @property {AbortSignal} signal
@@ -65,6 +67,8 @@ export class MirroredTopic {
   #log
   /** @type {import('./copier/chunks.js').BatchOptions} */
   #packing = { batchBytesMax: 0 }
+  /** The age at which each side deletes a record, in ms. */
+  #retentionMs = { source: Infinity, target: Infinity }
   #topicIds = { source: '', target: '' }
 
   /**
@@ -135,6 +139,7 @@ export class MirroredTopic {
       target: this.#target,
       topic,
       numPartitions: partitions,
+      targetKeeps: this.#options.targetKeeps,
       log: this.#log,
     })
     // A broker may still have a deleted topic of this name, with its records and the group's offsets.
@@ -147,7 +152,13 @@ export class MirroredTopic {
     if (!isNew && (await partitionsOf(this.#target, topic)).length < partitions)
       await this.#target.createPartitions({ topicPartitions: [{ topic, count: partitions }] })
 
-    this.#packing = packingOf(await configsOf(this.#target, topic))
+    const [source, target] = await Promise.all([this.#source, this.#target].map((admin) => configsOf(admin, topic)))
+    this.#packing = packingOf(target)
+    this.#retentionMs = {
+      source: retentionOf(source, 'retention.ms'),
+      // With LogAppendTime, a record's age starts again.
+      target: target['message.timestamp.type'] === 'LogAppendTime' ? Infinity : retentionOf(target, 'retention.ms'),
+    }
     // From here on, an older copy can't write.
     await this.#writer.copier.init(TRANSACTION_MS)
     this.#topicIds.target = await topicIdOf(this.#target, topic)
@@ -271,7 +282,25 @@ export class MirroredTopic {
   async #readChunk(partition, end) {
     const place = { topic: this.#options.topic, partition }
     const start = { source: this.#nextOffsets[partition], target: 0 }
-    return { partition, chunk: await readChunk(this.#reader.copier, place, start, end, this.#packing) }
+    const chunk = await readChunk(this.#reader.copier, place, start, end, this.#packing)
+    this.#checkAges(chunk)
+    return { partition, chunk }
+  }
+
+  /**
+   * Throws if the target would at once delete a record that the source keeps.
+   * @param {import('./copier/chunks.js').Chunk} chunk
+   */
+  #checkAges({ bytes }) {
+    const { source, target } = this.#retentionMs
+    if (target >= source) return
+    const now = Date.now()
+    const isLost = (/** @type {number} */ time) => time >= 0 && now - time > target && now - time <= source
+    if (decodeBatches(bytes).some(({ messages }) => messages.some(({ timestamp }) => isLost(Number(timestamp)))))
+      throw new KafkaJSNonRetriableError(
+        `Topic '${this.#options.topic}' has retention.ms=${target} on the target, which would delete older records that the source keeps. ` +
+          `Raise it there, or skip those records by setting the offsets of group '${this.#group}'.`,
+      )
   }
 
   /**

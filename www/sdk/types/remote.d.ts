@@ -63,7 +63,8 @@ export interface MirrorOptions {
 /**
  * Copies topics from one cluster to another: keys, values, headers, timestamps and partitions stay the same, offsets
  * may change. Records of aborted transactions are left out; the copy waits for the end of open ones. Topics that are
- * missing are created with the configs of the source. Rejects if a topic is deleted during the copy, on either side.
+ * missing are created with the configs of the source. Rejects if a topic is deleted during the copy, on either side,
+ * and if the target's retention would at once delete a record that the source keeps.
  *
  * Each record is copied once. If the copy was interrupted, call `mirror` again: it goes on after the last committed
  * record. Of two copies of the same topic the newer one goes on, and the older one rejects. docs/brokers/external.md

@@ -1,5 +1,5 @@
 // The step that moves the offsets and configs of consumer groups and share groups.
-import { ConfigResourceTypes, TabmqOptionError } from '../../base/index.js'
+import { ConfigResourceTypes, INT_MAX, TabmqOptionError } from '../../base/index.js'
 import { markersWritten } from '../../files/index.js'
 import { BatchReader } from '../../kafka/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
@@ -12,6 +12,8 @@ import { GroupMove } from './move.js'
 export const GROUP_TOPICS = ['__consumer_offsets', '__share_group_state']
 /** These groups hold the progress of a copy into the source. Their offsets belong to another cluster. */
 const PROGRESS_GROUP = /^tabmq-migrate\.|^mirror\..+\.[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
+const OFFSETS_EXPIRE =
+  "The source keeps its groups' offsets, but Kafka deletes those of a group without members after its offsets.retention.minutes, seven days by default. Start the consumers before that"
 
 /**
  * Reads the source's offsets. The records are copied later, so the copy has every record that a group has read.
@@ -51,6 +53,10 @@ export async function planGroups(context) {
   for (const [at, name] of (options.groups ? names : []).entries())
     if (found[at].items.length + found[at].leftOut.length === 0)
       own.warnings.push(`Group '${name}' has no offsets in the topics that move`)
+  const movesOffsets = found.some(({ items }) =>
+    items.some(({ kind, counts }) => kind === 'group' && counts.offsets > 0),
+  )
+  if (movesOffsets && (await withAdmin(source.kafka, signal, keepsOffsets))) own.warnings.push(OFFSETS_EXPIRE)
 
   /**
    * @template T
@@ -95,6 +101,23 @@ async function groupKinds(admin) {
   const { groups } = await admin.listGroups()
   return new Map(
     groups.map(({ groupId, protocolType }) => [groupId, protocolType === 'share' ? 'share group' : 'group']),
+  )
+}
+
+/**
+ * True if offsets never expire, as in a stored cluster. False if the brokers don't show their configs.
+ * @param {import('../admins.js').Admin} admin
+ */
+async function keepsOffsets(admin) {
+  const [{ nodeId }] = (await admin.describeCluster()).brokers
+  const resource = {
+    type: ConfigResourceTypes.BROKER,
+    name: String(nodeId),
+    configNames: ['offsets.retention.minutes'],
+  }
+  return admin.describeConfigs({ resources: [resource] }).then(
+    ({ resources }) => Number(resources[0].configEntries[0]?.configValue) === INT_MAX,
+    (error) => (error.retriable === false ? false : Promise.reject(error)),
   )
 }
 

@@ -1,11 +1,10 @@
 // A snapshot as the source of a migration: it is restored into a temporary cluster.
 import { TabmqSnapshotError } from '../../base/index.js'
 import { entriesIn } from '../../zip/index.js'
-import { SALVAGED, UnpackedSnapshot, describeHoles } from '../../files/index.js'
+import { SALVAGED, UnpackedSnapshot, checkManifestSize, describeHoles } from '../../files/index.js'
 import { openTemporaryCluster } from './temporary-cluster.js'
 
-const NO_DEFAULTS =
-  'A snapshot has no broker configs. Its topics have the configs that it has saved for them, and retention.ms=-1 if it lacks their retention or is older than that.'
+const NO_DEFAULTS = 'A snapshot has no broker configs. Its topics have the configs that it has saved for them.'
 /** The offset basis and the prime of FNV-1a with 128 bits. */
 const BASIS = 0x6c62272e07bb014262b821756295c58dn
 const PRIME = (1n << 88n) + 0x13bn
@@ -20,7 +19,9 @@ export async function openSnapshotSource(snapshot, { signal, reportProgress }) {
   /** @type {import('./temporary-cluster.js').TemporaryCluster | undefined} */
   let temporary
   try {
-    const ids = idsOf(file?.entries ?? entriesOf(/** @type {Uint8Array} */ (bytes)))
+    const entries = file?.entries ?? entriesOf(/** @type {Uint8Array} */ (bytes))
+    checkManifestSize(entries)
+    const ids = idsOf(entries)
     reportProgress('checking the snapshot')
     temporary = await openTemporaryCluster({ signal })
     const { cluster, folder, failed, close } = temporary

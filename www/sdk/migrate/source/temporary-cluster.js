@@ -20,6 +20,9 @@ const CONFIG = {
 }
 /** An empty cluster takes the commits and group configs of any snapshot, whatever its own brokers allowed. */
 const LENIENT = {
+  // As in a stored cluster, so that a snapshot has the same plan in a page as in Node.
+  'log.retention.hours': -1,
+  'offsets.retention.minutes': INT_MAX,
   'offset.metadata.max.bytes': INT_MAX,
   'group.consumer.min.heartbeat.interval.ms': 1,
   'group.consumer.max.heartbeat.interval.ms': INT_MAX,

@@ -1,7 +1,7 @@
 // Moves one topic: plans its creation or checks the existing one, copies and verifies its records, and then gives it
 // the source's configs.
 import { KafkaJSNonRetriableError, NewerStateError, SCHEMAS_TOPIC } from '../../base/index.js'
-import { effectiveConfigs, retentionOf } from '../../remote/index.js'
+import { copiesUnlimitedDefault, effectiveConfigs, retentionOf, withoutDefaultRetention } from '../../remote/index.js'
 import { noFindings } from '../findings.js'
 import { accessTo, permission } from '../permissions.js'
 import { SourceRecords } from '../source/records.js'
@@ -50,6 +50,7 @@ const OTHER_SCHEMAS =
  * @property {import('./target.js').TargetTopics} target
  * @property {RecordCopier} copier
  * @property {import('../../kafka/batches.js').BatchReader} reader the reader of the source
+ * @property {boolean} targetKeeps the target is a cluster of tabmq that keeps old records by default
  * @property {boolean} canReadProgress
  * @property {boolean} allowLoss
  * @property {AbortSignal} signal
@@ -113,6 +114,12 @@ export class TopicMove {
     return this.#copy?.left ?? this.#offsets.reduce((sum, { low, high }) => sum + Number(high) - Number(low), 0)
   }
 
+  /** True if the plan gives the target's topic the unlimited retention that a stored cluster has by default. */
+  get getsUnlimitedDefault() {
+    const isSet = this.spec?.configs['retention.ms'] === '-1' || this.#configs?.updated.includes('retention.ms')
+    return Boolean(isSet) && copiesUnlimitedDefault(this.#sourceConfigs)
+  }
+
   get copy() {
     if (!this.#copy) throw new KafkaJSNonRetriableError(`Topic '${this.name}' has not been inspected`)
     return this.#copy
@@ -137,7 +144,8 @@ export class TopicMove {
     findings.missingPermissions.push(...unreadable)
     if (unreadable.length > 0) return findings
 
-    this.#sourceConfigs = withoutDefaultSegments(await effectiveConfigs(admins.source, topic))
+    const effective = withoutDefaultSegments(await effectiveConfigs(admins.source, topic))
+    this.#sourceConfigs = this.#context.targetKeeps ? withoutDefaultRetention(effective) : effective
     await this.#readSource(admins)
     const exists = !(await this.#planCreation(admins, access.allows('Describe')))
 
@@ -156,7 +164,7 @@ export class TopicMove {
       this.#loss(
         `the source has deleted records that the target still has, ${deleted}. Delete these or the whole topic there`,
       )
-    const final = this.#configs?.final ?? this.#sourceConfigs.all
+    const final = this.#configs?.final ?? this.#sourceConfigs.copied
     if (this.left > 0 && (await this.#records.oldest()) < Date.now() - retentionOf(final, 'retention.ms'))
       findings.warnings.push(
         `Topic '${topic}' has records that are older than its retention.ms, so the target will soon delete them. ` +
