@@ -104,7 +104,7 @@ const reasonOf = (error) => getSystemErrorMap().get(Number(error.errno))?.[1] ??
 async function save(dataDir, out) {
   const { salvage } = await import('../../index.js')
   const partial = `${out}.${process.pid}.partial`
-  const file = fs.openSync(partial, 'wx')
+  const file = fs.openSync(partial, 'wx', 0o600)
   process.on('exit', () => removeFile(partial))
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => exitWith('Interrupted. Nothing was saved.', 1))
 

@@ -48,7 +48,7 @@ export class BrokerFiles {
     return this.#call('list', () => {
       const { path, refusal } = this.#lease
       if (refusal) throw new Error(refusal)
-      if (fs.mkdirSync(path, { recursive: true })) syncFolder(dirname(path))
+      if (fs.mkdirSync(path, { recursive: true, mode: 0o700 })) syncFolder(dirname(path))
       const names = fs.readdirSync(path).filter((name) => fileOf(name) >= 0)
       return names.map((name) => [fileOf(name), fs.statSync(join(path, name)).size])
     })
@@ -201,7 +201,7 @@ export class BrokerFiles {
     if (!this.#descriptors.has(file))
       this.#keepOpen((performance.now() < this.#shortage.until ? this.#shortage.openMax : this.#openMax) - 1)
     const descriptor =
-      this.#descriptors.get(file) ?? fs.openSync(this.#path(file), fs.constants.O_RDWR | fs.constants.O_CREAT)
+      this.#descriptors.get(file) ?? fs.openSync(this.#path(file), fs.constants.O_RDWR | fs.constants.O_CREAT, 0o600)
     this.#descriptors.delete(file)
     this.#descriptors.set(file, descriptor)
     return descriptor

@@ -17,6 +17,8 @@ import { syncFolder } from './sync.js'
 export const VERSION = 4
 /** The file of cli/file-users.js. The number in its name is its format's version. */
 export const USERS_FILE = 'file-users-1.txt'
+/** The file of cli/load.js, whose name has a version too. */
+export const LOADED_FILE = 'loaded-1.txt'
 export const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
 export const BROKER_NAME = /^broker-\d+$/
@@ -30,6 +32,7 @@ const IGNORED_NAMES = [
   '.gitignore',
   '.gitkeep',
   USERS_FILE,
+  LOADED_FILE,
 ]
 /** A process that was just killed, or another contender, may have the lock for a moment. */
 const LOCK_TRIES = 10
@@ -58,7 +61,7 @@ export async function openFolder(givenPath, closed, waits) {
   try {
     fs.mkdirSync(dirname(path), { recursive: true })
     // Only its owner may open the folder, since it holds messages and password hashes. A folder that exists keeps its
-    // mode.
+    // mode, so the entries in it are private too.
     fs.mkdirSync(path, { recursive: true, mode: 0o700 })
     // The folder is validated before it is locked, so that one that is refused stays untouched.
     readStored(path)
@@ -112,6 +115,8 @@ export class DataFolder {
     this.#original = original
     this.#closed = closed
     this.#stored = readStored(path)
+    // What an earlier cluster in this folder has loaded is gone with it.
+    if (!this.#stored) removeTree(join(path, LOADED_FILE))
 
     // This check needs the lock, because a running cluster changes the generations.
     const newer = brokersIn(path).find(
@@ -190,7 +195,7 @@ export class DataFolder {
 
     const nextPath = join(this.#path, NEXT_FILE)
     try {
-      const file = fs.openSync(nextPath, 'w')
+      const file = fs.openSync(nextPath, 'w', 0o600)
       try {
         fs.writeFileSync(file, `${JSON.stringify(stored, null, 2)}\n`)
         fs.fsyncSync(file)
@@ -206,11 +211,12 @@ export class DataFolder {
   }
 
   /**
-   * Called when the brokers have opened. Gives an older folder this version, so that older builds refuse it, and starts
-   * counting generations.
+   * Called when the brokers have opened. Gives an older folder this version, so that older builds refuse it, makes its
+   * entries private, and starts counting generations.
    */
   upgrade() {
     if (this.#closed.aborted) return
+    for (const path of this.#ownPaths()) makePrivate(path)
     this.#generationTimer ??= setInterval(
       () => this.#stalls.isDiskSlow || this.#advanceGenerations(),
       GENERATION_MS,
@@ -313,12 +319,15 @@ export class DataFolder {
     if (!fs.existsSync(this.#path)) return
     const release = await lock(this.#path, undefined, false)
     try {
-      // The catalog is deleted last, so that a folder that is half deleted is still a cluster's.
-      for (const path of [...brokersIn(this.#path), join(this.#path, NEXT_FILE), join(this.#path, FILE)])
-        removeTree(path)
+      for (const path of this.#ownPaths()) removeTree(path)
     } finally {
       release()
     }
+  }
+
+  /** The cluster's entries. The catalog is last, so that a folder that is half deleted is still a cluster's. */
+  #ownPaths() {
+    return [...brokersIn(this.#path), ...[LOADED_FILE, NEXT_FILE, FILE].map((name) => join(this.#path, name))]
   }
 
   /** @param {number} id */
@@ -346,6 +355,19 @@ export class DataFolder {
 
 /** @param {string} path */
 const brokersIn = (path) => fs.readdirSync(path).flatMap((name) => (BROKER_NAME.test(name) ? join(path, name) : []))
+
+/**
+ * Takes all rights from the group and from other users.
+ * @param {string} path
+ */
+function makePrivate(path) {
+  try {
+    const { mode } = fs.statSync(path)
+    if (mode & 0o077) fs.chmodSync(path, mode & 0o7700)
+  } catch {
+    // The entry is missing or another user's, or its file system has no modes.
+  }
+}
 
 /**
  * @param {string} path

@@ -90,7 +90,11 @@ export class Generations {
    * @param {number} generation
    */
   #write(id, generation) {
-    const file = fs.openSync(join(this.#path, `broker-${id}`, FILE), fs.constants.O_WRONLY | fs.constants.O_CREAT)
+    const file = fs.openSync(
+      join(this.#path, `broker-${id}`, FILE),
+      fs.constants.O_WRONLY | fs.constants.O_CREAT,
+      0o600,
+    )
     try {
       fs.writeFileSync(file, `${lineOf([this.#clusterId, id, generation]).padEnd(FILE_BYTES - 1)}\n`)
       fs.ftruncateSync(file, FILE_BYTES)

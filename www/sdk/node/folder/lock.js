@@ -6,6 +6,9 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import {
+  accessSync,
+  chmodSync,
+  constants,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -23,6 +26,8 @@ import { removeFile } from './remove.js'
 export const LOCK_NAME = /^lock-(\d+)-[\da-f]{8}$/
 /** The longest path of a folder whose sockets have addresses of at most 103 bytes, as macOS demands. */
 const PATH_BYTES_MAX = 80
+/** These errors may pass, so another contender could still get a socket in the folder. */
+const SHORTAGES = ['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS']
 
 /** @typedef {{ release: () => void } | { holder: string }} Attempt `holder`: such as "process 123" */
 
@@ -45,14 +50,21 @@ const releaseAll = () => [...lastWrites, ...releases].forEach((step) => step())
 export async function tryLock(folder) {
   const name = externalLockName(folder)
   if (process.platform === 'win32') return lockByPipe(`\\\\.\\pipe\\${name}`)
+  const external = join(tmpdir(), name)
   try {
-    return await lockIn(folder)
+    const holder = await holderIn(external)
+    return holder ? { holder } : await lockIn(folder)
   } catch (error) {
-    // The file system has no sockets. Then the lock holds among those who share the folder for temporary files.
-    if (error.syscall !== 'listen' || !['ENOTSUP', 'EOPNOTSUPP', 'EPERM', 'EINVAL'].includes(error.code)) throw error
-    mkdirSync(join(tmpdir(), name), { recursive: true })
-    return lockIn(join(tmpdir(), name))
+    if (!['listen', 'connect'].includes(error.syscall) || SHORTAGES.includes(error.code)) throw error
+    accessSync(folder, constants.W_OK)
   }
+
+  // The file system has no sockets, and each says so with another error. Then the lock holds among those who share the
+  // folder for temporary files.
+  const holder = await holderIn(folder)
+  if (holder) return { holder }
+  mkdirSync(external, { recursive: true })
+  return lockIn(external)
 }
 
 /**
@@ -62,13 +74,17 @@ export async function tryLock(folder) {
 export async function holderOf(folder) {
   const name = externalLockName(folder)
   if (process.platform === 'win32') return (await isAlive(`\\\\.\\pipe\\${name}`)) ? 'another cluster' : undefined
-  for (const lockFolder of [folder, join(tmpdir(), name)].filter(existsSync))
-    for (const lock of readdirSync(lockFolder).filter((name) => LOCK_NAME.test(name))) {
-      const id = Number(LOCK_NAME.exec(lock)?.[1])
-      // The socket in a folder that was made read-only accepts no connection.
-      if (await withShortPath(lockFolder, (shortPath) => isAlive(join(shortPath, lock), () => isRunning(id))))
-        return `process ${id}`
-    }
+  return (await holderIn(folder)) ?? holderIn(join(tmpdir(), name))
+}
+
+/** @param {string} folder where the sockets are */
+async function holderIn(folder) {
+  for (const lock of existsSync(folder) ? readdirSync(folder).filter((name) => LOCK_NAME.test(name)) : []) {
+    const id = Number(LOCK_NAME.exec(lock)?.[1])
+    // The socket in a folder that was made read-only accepts no connection.
+    if (await withShortPath(folder, (shortPath) => isAlive(join(shortPath, lock), () => isRunning(id))))
+      return `process ${id}`
+  }
   return undefined
 }
 
@@ -109,6 +125,7 @@ async function lockIn(folder) {
     }
     if (releases.add(release).size === 1) process.on('exit', releaseAll)
     try {
+      await admitContenders(join(shortPath, ownName))
       const holder = await otherHolder(shortPath, ownName)
       if (!holder) return { release }
       release()
@@ -138,8 +155,25 @@ async function otherHolder(folder, ownName) {
 /** @param {string} path */
 async function listenAt(path) {
   const server = createServer((socket) => socket.destroy()).unref()
-  await once(server.listen({ path, exclusive: true, writableAll: true }), 'listening')
+  await once(server.listen({ path, exclusive: true, writableAll: process.platform === 'win32' }), 'listening')
   return server
+}
+
+/**
+ * Lets contenders connect to a new socket. Rejects if the file system can bind a socket, but not connect to it.
+ * @param {string} path
+ */
+async function admitContenders(path) {
+  try {
+    chmodSync(path, 0o777)
+  } catch {
+    // virtiofs refuses this. Another user's contender is then denied, which it takes for a lock that is held.
+  }
+  const socket = connect(path)
+  await once(socket, 'connect')
+    // `otherHolder` reports a socket that a contender has removed.
+    .catch((error) => error.code === 'ENOENT' || Promise.reject(error))
+    .finally(() => socket.destroy())
 }
 
 /**
