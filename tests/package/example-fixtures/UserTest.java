@@ -1,7 +1,5 @@
 package shop;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -10,7 +8,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A user's tests. fixtures.test.mjs runs one at a time. */
 class UserTest {
-  @RegisterExtension static final Tabmq tabmq = Tabmq.start();
+  /** The flag causes a warning. */
+  @RegisterExtension static final Tabmq tabmq = Tabmq.start("--unset-config", "num.partitions");
 
   @Test
   void failedWait() {
@@ -19,7 +18,7 @@ class UserTest {
 
   @Test
   void warning() {
-    assertThrows(AssertionError.class, () -> tabmq.post("/restore?mistyped=1", Map.of()));
+    tabmq.post("/accept-loss", Map.of());
   }
 
   @Test

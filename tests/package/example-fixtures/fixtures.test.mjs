@@ -13,7 +13,7 @@ import { untilWith } from '../../support/pages/until.js'
 const until = untilWith({ timeoutMs: 120_000, pauseMs: 200 })
 
 const EXPLANATION = /AssertionError.*wait-for: .*no "body"/
-const WARNING = /tabmq: POST \/restore ignores all parameters but reset/
+const WARNING = /tabmq: --unset-config has no effect/
 const ANY_WARNING = /\btabmq: /
 const MAVEN = 'mvn --batch-mode --no-transfer-progress test'
 

@@ -4,8 +4,11 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-import pytest
+import conftest
 from test_packing import start_packing
+
+# This flag causes a warning.
+conftest.TABMQ += " --unset-config num.partitions"
 
 
 def test_failed_wait(control: Callable) -> None:
@@ -13,8 +16,7 @@ def test_failed_wait(control: Callable) -> None:
 
 
 def test_warning(control: Callable) -> None:
-    with pytest.raises(AssertionError):
-        control("POST /restore?mistyped=1")
+    control("GET /ready")
 
 
 def test_killed(control: Callable) -> None:

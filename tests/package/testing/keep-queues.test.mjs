@@ -289,7 +289,8 @@ test('POST /reset takes keepDefinitions, and says what it does not know', LONG, 
 
   for (const query of ['keepDefinitions', 'keepDefinitions=yes', 'keepDefinitions=true&dryRun=true'])
     assert.equal(await post(`/reset?${query}`), 400)
-  assert.equal(await post('/reset?keepTopics=true'), 200)
-  await until('it has warned', () => /POST \/reset ignores keepTopics/.test(printed.err))
+  assert.equal(await post('/reset?keepTopics=true'), 400)
+  assert.deepEqual(await loaded(), [0])
+  assert.equal(await post('/reset'), 200)
   assert.deepEqual(await loaded(), [1])
 })

@@ -49,6 +49,8 @@ test('a test crashes, pauses and cuts off brokers, orders an error, and resets a
   await until('it is in sync again', async () => (await inSync()).length === 3)
   for (const line of ['POST /brokers/3/kill', 'POST /brokers/2/pause']) assert.equal((await call(line))[0], 200)
   assert.equal((await call('PUT /links/1/2', { cut: true }))[0], 200)
+  for (const line of ['PUT /links/1/2?cut=true', 'PUT /links/1/2'])
+    assert.equal((await call(line, line.includes('?') ? {} : { cutt: true }))[0], 400)
   await call('POST /faults', { ...fault, count: 'always' })
 
   assert.deepEqual(await call('POST /reset'), [200, {}])
@@ -77,11 +79,21 @@ test('the port refuses other hosts, pages, strangers and wrong requests, and say
     [400, /^api: /, 'POST /faults', { api: 'Nope', delayMs: 1 }],
     [413, /65536 bytes/, 'POST /faults', ' '.repeat(100_000)],
     [400, /zip/i, 'POST /restore', 'no archive'],
+    [400, /^keepTopics is unknown/, 'POST /reset?keepTopics=true'],
+    [400, /^keepDefinition is unknown/, 'POST /reset', { keepDefinition: true }],
+    [400, /not JSON/, 'POST /reset', 'keepDefinitions=true'],
+    [400, /both true and false/, 'POST /reset?keepDefinitions=false', { keepDefinitions: true }],
+    [400, /^dryRun is unknown/, 'POST /restore?dryRun=true', 'PK'],
+    [400, /no parameters/, 'POST /accept-loss?topic=orders'],
+    [400, /no parameters/, 'POST /brokers/1/kill', { after: 5 }],
+    [400, /no parameters/, 'DELETE /faults?api=Produce'],
+    [400, /not in the query/, 'POST /faults?count=1', { api: 'Produce', delayMs: 1 }],
+    [400, /^topic: /, 'POST /advance-time', { ms: 1, topic: 'orders' }],
   ])) {
     const [got, { error }] = await call(line, body, { ...login('app:se:cret'), ...headers })
     assert.deepEqual([got, reason.test(error)], [status, true], `${line}: ${error}`)
   }
-  assert.equal((await call('GET /ready', '', login('app:se:cret')))[0], 200)
+  assert.equal((await call('GET /health', '', login('app:se:cret')))[0], 200)
 })
 
 test('a test waits for its consumers and their work, and learns what is outstanding', async (t) => {
@@ -102,8 +114,8 @@ test('a test waits for its consumers and their work, and learns what is outstand
   await consumer.disconnect()
   const withoutGroup = kafka.consumer({ topic: 'orders', from: 'earliest' })
   await new Promise((resolve) => void withoutGroup.run({ eachMessage: async () => resolve(undefined) }))
-  assert.equal((await call('POST /drained'))[1].blindSpots[0].kind, 'noGroup')
-  assert.equal((await call('POST /drained', { strict: true }))[0], 409)
+  assert.equal((await call('POST /drained', { strict: false }))[1].blindSpots[0].kind, 'noGroup')
+  assert.equal((await call('POST /drained'))[0], 409)
 })
 
 test('a test waits until a fault has fired, and the wait ends when the fault is removed', async (t) => {

@@ -1,5 +1,5 @@
 // The control port's routes for injected faults (docs/node/tests.md).
-import { CreatedResponse, HttpError } from './port.js'
+import { CreatedResponse, HttpError, withoutParameters } from './port.js'
 
 /** The number of faults whose paths stay valid. Beyond it, the oldest that is not pending is forgotten. */
 const KEPT_MAX = 10_000
@@ -43,7 +43,7 @@ export function faultRoutes(cluster) {
   return {
     'GET /faults': () => cluster.pendingFaults(),
     'POST /faults': async ({ json }) => inject(await json()),
-    'DELETE /faults': () => cluster.clearFaults(),
+    'DELETE /faults': withoutParameters(() => cluster.clearFaults()),
     'GET /faults/ID': ({ ids }) => faultById(ids[0]).status(),
     'GET /faults/ID/fired': ({ ids, query, signal }) => {
       const options = [...query].map(([name, value]) => [name, /^\d+$/.test(value) ? Number(value) : value])
@@ -51,6 +51,6 @@ export function faultRoutes(cluster) {
         .fired({ signal, ...Object.fromEntries(options) })
         .catch(refuseFailedWait)
     },
-    'DELETE /faults/ID': ({ ids }) => faultById(ids[0]).clear(),
+    'DELETE /faults/ID': withoutParameters(({ ids }) => faultById(ids[0]).clear()),
   }
 }

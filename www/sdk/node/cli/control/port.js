@@ -18,7 +18,9 @@ const CONNECTIONS_MAX = 1000
  * @property {AbortSignal} signal aborted when the client has gone
  * @property {import('node:http').IncomingMessage} request
  * @property {Download['send']} download answers with a .zip
- * @property {<T>() => Promise<T>} json an empty body is an empty object
+ * @property {<T>() => Promise<T>} json the options in the body, which may be empty. It refuses a query
+ * @property {(...names: string[]) => Promise<Record<string, boolean>>} switches the options that are true or false,
+ *   from the query or the body. It refuses all others
  * @typedef {Record<string, (call: Call) => unknown>} Routes by method and path, as in `POST /brokers/ID/kill`
  */
 
@@ -103,7 +105,7 @@ async function answer(routes, request, response, signal, admit) {
   if (!isLocalName(nameIn(host)))
     throw new HttpError(403, 'This host name is not admitted. Use 127.0.0.1 or localhost.')
   if (origin !== undefined || site !== 'none') throw new HttpError(403, "Web pages can't use this port.")
-  const [path, query] = (request.url ?? '').split('?')
+  const [path, search] = (request.url ?? '').split(/\?(.*)/)
   await admit(authorization, `${request.method} ${path}`)
 
   const pattern = path.replace(/\/\d{1,9}(?=\/|$)/g, '/ID')
@@ -116,15 +118,47 @@ async function answer(routes, request, response, signal, admit) {
       : new HttpError(404, `There are: ${names.join(', ')}.`)
   }
 
+  const query = new URLSearchParams(search)
+  const body = async () => objectIn(await bodyOf(request, JSON_BYTES_MAX))
   return routes[name]({
     ids: (path.match(/\d+/g) ?? []).map(Number),
-    query: new URLSearchParams(query),
+    query,
     signal,
     request,
     download: (take) => new Download(response).send(take),
-    json: async () => objectIn(await bodyOf(request, JSON_BYTES_MAX)),
+    async json() {
+      if (query.size > 0) throw new HttpError(400, 'Give the options as JSON in the body, not in the query.')
+      return body()
+    },
+    switches: async (...names) => switchesIn([...query, ...Object.entries(await body())], names),
   })
 }
+
+/**
+ * Reads parameters that are true or false, and refuses unknown ones.
+ * @param {[name: string, value: unknown][]} given
+ * @param {string[]} names
+ */
+export function switchesIn(given, names) {
+  /** @type {Record<string, boolean>} */
+  const switches = {}
+  for (const [name, value] of given) {
+    const known = names.length > 0 ? `The only parameter is ${names.join(', ')}.` : 'This request has no parameters.'
+    if (!names.includes(name)) throw new HttpError(400, `${name} is unknown. ${known}`)
+    const isOn = value === true || value === 'true'
+    if (!isOn && value !== false && value !== 'false') throw new HttpError(400, `${name} must be true or false.`)
+    if (switches[name] === !isOn) throw new HttpError(400, `${name} is given as both true and false.`)
+    switches[name] = isOn
+  }
+  return switches
+}
+
+/**
+ * Makes a route refuse all parameters before it acts.
+ * @param {Routes[string]} route
+ * @returns {Routes[string]}
+ */
+export const withoutParameters = (route) => (call) => call.switches().then(() => route(call))
 
 /** @param {Uint8Array} bytes */
 function objectIn(bytes) {

@@ -2,9 +2,8 @@
 import { JOURNAL_TOPIC } from '../../../base/index.js'
 import { OUTLASTED, WRITE } from '../../../files/index.js'
 import { SnapshotFile } from '../../migrate/snapshot-file.js'
-import { printable } from '../arguments.js'
 import { received, restorerOf } from '../snapshots.js'
-import { HttpError } from './port.js'
+import { HttpError, switchesIn, withoutParameters } from './port.js'
 import { faultRoutes, refuseFailedWait } from './faults.js'
 import { checkHealth, problemsOf } from './health.js'
 
@@ -38,8 +37,9 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   const states = () => cluster.brokers().map(({ id, state }) => ({ id, state }))
 
   /** @param {import('./port.js').Call} call */
-  async function reset(call) {
-    return serialized((await keepsDefinitions(call)) ? resetData : resetToStart)
+  async function reset({ switches }) {
+    const { keepDefinitions } = await switches('keepDefinitions')
+    return serialized(keepDefinitions ? resetData : resetToStart)
   }
 
   async function resetData() {
@@ -99,11 +99,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
 
   /** @param {import('./port.js').Call} call */
   async function restoreUpload({ request, query }) {
-    const resets = query.get('reset') ?? 'false'
-    if (resets !== 'true' && resets !== 'false') throw new HttpError(400, 'reset must be true or false.')
-    const unknown = [...query.keys()].find((name) => name !== 'reset')
-    if (unknown && resets === 'true') throw new HttpError(400, 'The only parameter is reset.')
-    if (unknown) console.warn('tabmq: POST /restore ignores all parameters but reset')
+    const { reset: resets } = switchesIn([...query], ['reset'])
 
     const { persisted } = await cluster.storage()
     const body = request.iterator({ destroyOnReturn: false })
@@ -115,7 +111,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
 
     return serialized(async () => {
       const restore = await restorerOf(file, persisted)
-      return resets === 'true' ? resetTo(restore) : restore(cluster)
+      return resets ? resetTo(restore) : restore(cluster)
     })
       .catch((error) => {
         throw error.type === 'INVALID_CONFIG' ? new HttpError(400, error.message) : error
@@ -139,15 +135,15 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     'GET /health': () => checkHealth(problemsOf(cluster, queues)),
     'POST /wait-for': async (call) => cluster.waitFor(await waitOptions(call)).catch(refuseFailedWait),
     'POST /drained': async (call) => cluster.drained(await waitOptions(call)).catch(refuseFailedWait),
-    'POST /accept-loss': async () => ({ accepted: await cluster.acceptLoss() }),
+    'POST /accept-loss': withoutParameters(async () => ({ accepted: await cluster.acceptLoss() })),
     'POST /reset': reset,
     'GET /snapshot': ({ download, signal }) => download((write) => serialized(() => snapshotNow(write, signal))),
     'POST /restore': restoreUpload,
-    'POST /brokers/ID/kill': ({ ids }) => cluster.kill(checkedBroker(ids[0])),
-    'POST /brokers/ID/stop': ({ ids }) => cluster.stop(checkedBroker(ids[0])),
-    'POST /brokers/ID/start': ({ ids }) => cluster.start(checkedBroker(ids[0])),
-    'POST /brokers/ID/pause': ({ ids }) => cluster.pause(checkedBroker(ids[0])),
-    'POST /brokers/ID/resume': ({ ids }) => cluster.resume(checkedBroker(ids[0])),
+    'POST /brokers/ID/kill': withoutParameters(({ ids }) => cluster.kill(checkedBroker(ids[0]))),
+    'POST /brokers/ID/stop': withoutParameters(({ ids }) => cluster.stop(checkedBroker(ids[0]))),
+    'POST /brokers/ID/start': withoutParameters(({ ids }) => cluster.start(checkedBroker(ids[0]))),
+    'POST /brokers/ID/pause': withoutParameters(({ ids }) => cluster.pause(checkedBroker(ids[0]))),
+    'POST /brokers/ID/resume': withoutParameters(({ ids }) => cluster.resume(checkedBroker(ids[0]))),
     'PUT /links/ID/ID': async ({ ids: [from, to], json }) => {
       if (from === to) throw new HttpError(400, 'A link is between two brokers.')
       cluster.setLink(checkedBroker(from), checkedBroker(to), await json())
@@ -161,31 +157,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
 }
 
 /**
- * Reads the only option of POST /reset, from the query or from the body.
- * Earlier releases ignored both, so a request without that option gets only a warning for anything else.
- * @param {import('./port.js').Call} call
- */
-async function keepsDefinitions({ query, json }) {
-  const body = await json().catch(() => ({ 'a body that is no JSON object': true }))
-  const { keepDefinitions, ...others } = { ...Object(body), ...Object.fromEntries(query) }
-  const unknown = Object.keys(others).join(', ')
-
-  if (keepDefinitions === undefined) {
-    if (unknown)
-      console.warn(`tabmq: POST /reset ignores ${printable(unknown)}. Its only parameter is keepDefinitions.`)
-    return false
-  }
-  if (unknown) throw new HttpError(400, 'The only parameter is keepDefinitions.')
-  if (![true, false, 'true', 'false'].includes(keepDefinitions))
-    throw new HttpError(400, 'keepDefinitions must be true or false.')
-  return String(keepDefinitions) === 'true'
-}
-
-/**
  * The options of a call that waits.
  * @param {import('./port.js').Call} call
  */
-async function waitOptions({ query, json, signal }) {
-  if (query.size > 0) throw new HttpError(400, 'Give the options as JSON in the body, not in the query.')
-  return { signal, ...(await json()) }
-}
+const waitOptions = async ({ json, signal }) => ({ signal, ...(await json()) })
