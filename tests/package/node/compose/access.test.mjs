@@ -323,13 +323,18 @@ test('a RabbitMQ service has guest only if RabbitMQ would', (t) => {
   }
 })
 
-test('management.load_definitions keeps guest and says so, unless the file removes it or others can connect', (t) => {
+test('management.load_definitions keeps guest only before RabbitMQ 3.10.3, and only for this machine', (t) => {
+  const image = 'rabbitmq:3.8-management'
   const PLUGIN = 'management.load_definitions = /d.json\n'
   const volumes = ['./users.json:/d.json', './conf:/etc/rabbitmq/rabbitmq.conf']
   const environment = { RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '-rabbitmq_management load_definitions "/d.json"' }
   for (const [hasGuest, conf, more, users = []] of /** @type {[boolean, string, object?, object[]?][]} */ ([
     [true, PLUGIN],
     [true, '', { environment }],
+    [true, PLUGIN, { image: 'rabbitmq:3.10.2' }],
+    [false, PLUGIN, { image: 'rabbitmq:3.10' }],
+    [false, PLUGIN, { image: 'rabbitmq:3-management' }],
+    [false, PLUGIN, { image: 'rabbitmq' }],
     [false, 'load_definitions = /d.json'],
     [false, `${PLUGIN}definitions.local.path = /d.json`],
     [false, `${PLUGIN}default_user = app\ndefault_pass = own`],
@@ -338,43 +343,33 @@ test('management.load_definitions keeps guest and says so, unless the file remov
     [false, PLUGIN, { command: ['sh', '-c', 'rabbitmq-server & rabbitmqctl change_password guest other'] }],
   ])) {
     const files = { 'users.json': { users: [...FILES['users.json'].users, ...users] }, conf }
-    const { queueServices } = withServices(t, { service: mq({}, { volumes, ...more }) }, files)
-    const isTold = /keeps the user guest.*would refuse/.test(String(queueServices[0].guestWarning))
-    assert.deepEqual([queueServices[0].admitsGuest, isTold], [hasGuest, hasGuest], JSON.stringify([conf, more]))
+    const { queueServices } = withServices(t, { service: mq({}, { image, volumes, ...more }) }, files)
+    assert.equal(queueServices[0].admitsGuest, hasGuest, JSON.stringify([conf, more]))
   }
   const files = { 'users.json': FILES['users.json'], conf: PLUGIN }
-  const { queueServices, warnings } = withServices(t, { service: mq({}, { volumes }) }, files, { isExposed: true })
+  const { queueServices, warnings } = withServices(t, { service: mq({}, { image, volumes }) }, files, {
+    isExposed: true,
+  })
   assert.deepEqual([queueServices[0].admitsGuest, Boolean(queueServices[0].login)], [false, true])
   assert.match(warnings.join(), /has no user guest, because --host/)
 })
 
-test('the warning about guest tells what the data folder has', async (t) => {
-  const services = { mq: mq({}, { volumes: ['./users.json:/d.json', './conf:/etc/rabbitmq/rabbitmq.conf'] }) }
-  const [withGuest, without] = ['management.load_definitions', 'load_definitions'].map((key) =>
-    folderWith(t, { 'compose.yml': { services }, 'users.json': FILES['users.json'], conf: `${key} = /d.json` }),
-  )
-  /**
-   * @param {string} project
-   * @param {string} owner of the data folder
-   */
-  async function warningsOf(project, owner) {
-    const { child, printed, closed } = tabmq(
-      t,
-      '--port',
-      '0',
-      '--config-file',
-      project,
-      '--data-dir',
-      join(owner, 'data'),
-    )
-    await until('the command is ready', () => /^ready$/m.test(printed.out))
-    child.kill()
-    await closed
-    return printed.err
+test('definitions with users shut guest out, also if the data folder has guest', async (t) => {
+  const volumes = ['./users.json:/d.json', './conf:/etc/rabbitmq/rabbitmq.conf']
+  const folder = folderWith(t, {
+    'old.yml': { services: { mq: mq({}, { volumes, image: 'rabbitmq:3.8' }) } },
+    'new.yml': { services: { mq: mq({}, { volumes }) } },
+    'users.json': FILES['users.json'],
+    conf: 'management.load_definitions = /d.json',
+  })
+  for (const file of ['old.yml', 'new.yml']) {
+    const { at, stop } = await start(t, '--config-file', join(folder, file), '--data-dir', join(folder, 'data'))
+    for (const kind of ['AMQP', 'management']) {
+      assert.equal(await GETS_IN[kind](at[`mq ${kind}`], 'guest:guest'), file === 'old.yml', `${kind} of ${file}`)
+      assert.equal(await GETS_IN[kind](at[`mq ${kind}`], RABBIT), true)
+    }
+    await stop()
   }
-  assert.match(await warningsOf(withGuest, withGuest), /mq keeps the user guest/)
-  await warningsOf(without, without)
-  assert.match(await warningsOf(withGuest, without), /^tabmq: mq refuses the login guest:guest, .*\n$/)
 })
 
 test("Kafka's ports and a RabbitMQ with a password don't reach each other's data, also in an older folder", async (t) => {

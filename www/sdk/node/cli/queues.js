@@ -1,10 +1,10 @@
 // The queue server of `npx tabmq` on the command's own cluster.
 import { DEFINE_QUEUES, JOURNAL_TOPIC } from '../../base/index.js'
 import { importAmqp } from '../../platform/index.js'
-import { CommandError, printable, refuse } from './arguments.js'
+import { CommandError, refuse } from './arguments.js'
 import { keepChangedUsers } from './file-users.js'
 import { jsonText } from '../config/json-text.js'
-import { isUsualGuest, needsUser } from '../config/services/rabbitmq-definitions.js'
+import { needsUser } from '../config/services/rabbitmq-definitions.js'
 import { readLimited } from '../config/text-files.js'
 
 /** The largest request that the queue server takes. */
@@ -57,22 +57,7 @@ export async function startQueues(cluster, definitions, { services, folder }) {
 
   const afterReset = async () => omitsGuest(services, definitions) && queues.api('DELETE', '/api/users/guest')
   if (isNew) await afterReset()
-  await warnOfGuest(queues, services)
   return { queues, afterReset }
-}
-
-/**
- * Warns that a service keeps guest, or that the stored data lacks guest. That may be on purpose, so guest is not added.
- * @param {Queues} queues
- * @param {import('../access.js').QueueService[]} services
- */
-async function warnOfGuest(queues, services) {
-  for (const { name, guestWarning } of services) {
-    if (!guestWarning) continue
-    const { body } = await queues.request({ method: 'GET', path: '/api/users/guest' })
-    const refusal = `${name} refuses the login guest:guest, which the stored data lacks. Log in as a user of its definitions`
-    console.warn(`tabmq: ${printable(isUsualGuest(JSON.parse(body || '{}')) ? guestWarning : refusal)}`)
-  }
 }
 
 /**

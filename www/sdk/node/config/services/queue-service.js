@@ -39,7 +39,6 @@ import { isLoopback } from '../../ports/hosts.js'
  * @property {Record<string, string>} [users] the users of an ActiveMQ service. RabbitMQ's are in the definitions
  * @property {FileUser[]} [created] the users that RabbitMQ would create once, and not at each start
  * @property {boolean} [admitsGuest] whether a RabbitMQ service has the user guest with the password guest
- * @property {string} [guestWarning] to print only if the stored data has that guest too
  * @property {[port: number, why: string][]} skippedPorts
  * @property {string[]} warnings
  */

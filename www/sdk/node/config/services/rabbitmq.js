@@ -36,6 +36,7 @@ const TLS_PREFIXES = { management: ['management.ssl', 'management.listener.ssl_o
 /** The commands that can take a login away. */
 const REVOKES = /(delete|clear|change)[_ ](user|password|permission)|(user|permission)s? delete|\/api\/users/
 const MANAGEMENT_LOAD_KEY = 'management.load_definitions'
+const BEFORE_3_10_3 = /^3\.(\d|10\.[0-2])(\.|$)/
 const DEFINITIONS_KEYS = ['load_definitions', MANAGEMENT_LOAD_KEY, 'definitions.local.path']
 const DEFINITIONS_KEY_PATTERN = /^(management\.)?load_definitions$|^definitions\./
 const OTHER_SUPPORTED_KEYS =
@@ -75,9 +76,11 @@ export function rabbitmqService(service, context) {
   const settings = rabbitmqSettings(service)
   // `doubts` are the reasons why tabmq may not have the same users as the real service.
   const doubts = loginDoubts(service, settings)
-  // If only `management.load_definitions` is set, older releases of RabbitMQ still create their default user, and
-  // programs rely on it. tabmq does the same, but only for guest, whom a later start with --host can still refuse.
+  // If only `management.load_definitions` is set, older releases of RabbitMQ still create their default user. tabmq
+  // does the same, but only for guest, whom a later start with --host can still refuse.
+  const namedVersion = service.baseImage ? rabbitmqVersionIn(service.baseImage) : undefined
   const isGuestWithPluginKey =
+    BEFORE_3_10_3.test(namedVersion?.version ?? '') &&
     [...settings.keys()].filter((key) => DEFINITIONS_KEY_PATTERN.test(key)).join() === MANAGEMENT_LOAD_KEY &&
     (settings.get('default_user') || 'guest') === 'guest'
   const keepsDefaultUser = isGuestWithPluginKey && !context.isExposed
@@ -145,16 +148,6 @@ export function rabbitmqService(service, context) {
   if (isLocal) warnings.push(`${name} has loopback_users, so only this machine reaches its ports`)
 
   const definesDefaultUser = defined.some((one) => one.name === user)
-  const keepsLegacyGuest =
-    keepsDefaultUser &&
-    isWellKnown &&
-    effectiveUser?.password === password &&
-    !definesDefaultUser &&
-    usersIn(mounted).length > 0
-  const guestWarning =
-    keepsLegacyGuest && !context.hasUsers
-      ? `${name} keeps the user ${user} with its default password, whom RabbitMQ 3.10.3 and later would refuse beside ${MANAGEMENT_LOAD_KEY}. To refuse that user here too, rename the key to load_definitions`
-      : undefined
   if (
     isGuestWithPluginKey &&
     !keepsDefaultUser &&
@@ -198,11 +191,10 @@ export function rabbitmqService(service, context) {
     definitions: [...asFile(name, defaultDefinitions), ...definitions],
     login: needsNoLogin ? undefined : loginWith(secrets) + authorities.join(),
     doubts,
-    namedVersion: service.baseImage ? rabbitmqVersionIn(service.baseImage) : undefined,
+    namedVersion,
     limits,
     created: [...(definesDefaultUser ? [] : usersToCreate.map((one) => ({ ...one, vhost }))), ...accounts.lists.users],
     admitsGuest: guest !== undefined,
-    guestWarning,
     skippedPorts,
     warnings,
   }
