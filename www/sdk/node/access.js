@@ -23,7 +23,10 @@ const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
  * @property {string[]} [addresses] at which the file offers the port, with '' for all. Empty if it doesn't publish it
  * @property {UnmetRequirement[]} [unmet]
  */
-/** @typedef {{ host: string, insecure?: boolean }} Exposure of `--host` and `--insecure-ports` */
+/**
+ * `--host` and `--insecure-ports`. `isProgram`: the caller is a program, which has no flags.
+ * @typedef {{ host: string, insecure?: boolean, isProgram?: boolean }} Exposure
+ */
 /**
  * @typedef {Object} Access
  * @property {boolean} isOpen
@@ -40,7 +43,10 @@ const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
  * @param {Exposure} exposure
  * @returns {Access}
  */
-export function accessTo({ name, login = false, tls = false, addresses = [''], unmet = [] }, { host, insecure }) {
+export function accessTo(
+  { name, login = false, tls = false, addresses = [''], unmet = [] },
+  { host, insecure, isProgram },
+) {
   const local = isLoopback(host) ? host : THIS_MACHINE
   const isOffered = addresses.some((address) => ['', host, ...EVERYWHERE].includes(address))
   if (unmet.length === 0) return { isOpen: true, host: isOffered ? host : local, login, tls }
@@ -55,7 +61,8 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
 
   const flags = [...new Set(unmet.map(({ flag }) => flag))]
   const advice = flags.every(Boolean) ? `Use ${flags.join(' and ')}, or` : 'Use'
-  const warning = `${name} stays closed, because ${causes}. ${advice} --insecure-ports to open it without ${missing}, for this machine only`
+  const cure = isProgram ? '' : `. ${advice} --insecure-ports to open it without ${missing}, for this machine only`
+  const warning = `${name} stays closed, because ${causes}${cure}`
   return { isOpen: false, host: local, login, tls, warning }
 }
 
@@ -68,8 +75,7 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
 export const closingGaps = (gaps, { isSecured, isExposed }) => (isSecured || isExposed ? gaps : [])
 
 /**
- * True if guest must come through loopback. With these definitions RabbitMQ would have no guest, but programs written
- * for earlier releases of tabmq rely on it.
+ * True if guest must come through loopback, as it must in a RabbitMQ that has imported these definitions.
  * @param {{ text: string }[]} definitions the definitions of the flag or the option
  * @param {Flags} flags
  */

@@ -42,7 +42,7 @@ export interface ListenOptions {
   listeners?: ListenerOptions[]
   /**
    * The password of each user. The brokers then ask for a login, except on listeners without SASL: see
-   * docs/node/access.md.
+   * docs/node/access.md. `listen` rejects if this or `tls` would protect no port.
    */
   users?: Record<string, string>
   /** A certificate and its key, in PEM. The ports of `listen` then speak TLS, except listeners without SSL. */

@@ -32,6 +32,9 @@ const ignoredIn = (warnings) =>
 /** @param {object[]} records */
 const linesOf = (...records) => records.map((record) => `${JSON.stringify(record)}\n`).join('')
 
+const ABOUT_DATA_OR_ACCESS =
+  'data-dir load definitions journal to host tls-cert tls-key user journal-user source-user ca source-ca'.split(' ')
+
 test('each flag that is given twice gets a warning or is refused, unless it is repeatable', async () => {
   for (const [command, { flags }] of Object.entries({ '': CLUSTER, ...CLUSTER.commands })) {
     const names = Object.keys(flags).filter((name) => flags[name].type === 'string')
@@ -41,8 +44,13 @@ test('each flag that is given twice gets a warning or is refused, unless it is r
       for (const name of singles)
         assert.match((await run([command, ...twice(name)].join(' '), { status: 2 })).err, /is given twice/)
     } else {
-      const { err } = await run([command, ...names.flatMap(twice), '--help'].join(' ').trim())
-      assert.deepEqual(err.match(/(?<=--)\S+(?= is given more than once)/g) ?? [], singles)
+      const refused = singles.filter((name) => ABOUT_DATA_OR_ACCESS.includes(name))
+      const runTwice = (/** @type {string[]} */ some, status = 0) =>
+        run([command, ...some.flatMap(twice), '--help'].join(' ').trim(), { status })
+      for (const name of refused) assert.match((await runTwice([name], 2)).err, /^tabmq: --\S+ is given twice/)
+      const { err } = await runTwice(names.filter((name) => !refused.includes(name)))
+      const warned = singles.filter((name) => !refused.includes(name))
+      assert.deepEqual(err.match(/(?<=--)\S+(?= is given more than once)/g) ?? [], warned)
       assert.doesNotMatch(err, /secret/)
     }
     await run(`${command || '--ui'} one two three`, { status: 2 })
@@ -96,7 +104,6 @@ test('a command names the flags that lose their effect, and text in another enco
     [`${produce} --producer-property acks=1 --request-required-acks all`, /only --request-required-acks is used/],
     [`${produce} --property acks=1 --request-required-acks 1`, /^$/],
     [`topics --create --topic c --config retention.ms=1 --config retention.ms=2 ${at}`, /retention.ms is given more/],
-    [`${produce} --json --line-reader LineMessageReader`, /--line-reader has no effect/],
     [
       `consume --topic c --max-messages 0 --json --formatter DefaultMessageFormatter ${at}`,
       /--formatter has no effect/,
@@ -106,7 +113,6 @@ test('a command names the flags that lose their effect, and text in another enco
       /factor has no effect/,
     ],
     [`groups --describe --all-groups --verbose ${at}`, /--verbose has no effect/],
-    [`${send} limited --ca ${await fileOf(t, 'none')}`, /--ca has no effect/],
     [`${send} transient`, /'transient' exists, and is not durable/],
     [`${send} limited`, /^$/, 'a'],
     [produce, /not UTF-8/, Buffer.from('hello\r\n', 'utf16le')],

@@ -10,6 +10,7 @@ import { certificate } from '../../../support/certificates.mjs'
 import { defer, freePorts, kafkajs, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { Stomp } from '../../../support/stomp.mjs'
 import { configsOf } from '../../options/tools.mjs'
+import { refusalOf } from '../cli/refusal.mjs'
 import { client, takenPort } from '../ports/queue-tools.mjs'
 import { folderWith, kafka } from './tools.mjs'
 
@@ -163,17 +164,15 @@ test('flags override the file, and a data folder keeps its brokers and its id', 
   assert.deepEqual(await refused.closed, [2, null])
   assert.match(refused.printed.err, /--brokers: the data folder .*data has 1\./)
 
-  const { brokers, printed } = await up(t, ...common, '--topic', 'a:12:compact')
+  assert.match(await refusalOf(t, 2, ...common), /--config-file: clusterId: /)
+  assert.match(await refusalOf(t, 2, ...common, '--cluster-id', 'other'), /--cluster-id: /)
+
+  const { brokers, printed } = await up(t, ...common, '--cluster-id', 'flag', '--topic', 'a:12:compact')
   const admin = await adminOf(t, { brokers })
   assert.deepEqual([brokers.length, (await admin.describeCluster()).clusterId], [1, 'flag'])
-  assert.equal((await admin.fetchTopicMetadata({ topics: ['a'] })).topics[0].partitions.length, 4)
-  await until('the topic is reported', () =>
-    /topic a as it is, with partitions=4, cleanup.policy=delete\n/.test(printed.err),
-  )
+  assert.equal((await admin.fetchTopicMetadata({ topics: ['a'] })).topics[0].partitions.length, 12)
+  await until('the number is reported', () => /keeps its number of brokers, 1. The file has 2/.test(printed.err))
   assert.match(printed.err, /lowered to 1, the number of brokers in the data folder/)
-  await until('both are reported', () =>
-    /keeps its number of brokers, 1. The file has 2[^]*keeps its id flag/.test(printed.err),
-  )
 })
 
 test('a file with only RabbitMQ opens no Kafka port, and a port in use is named', async (t) => {
@@ -325,19 +324,14 @@ test('the URLs have a host that the certificate names', async (t) => {
   assert.match(printed.out, /Try it with kcat[^]*^Some ports need TLS:/m)
 })
 
-test('--user without a SASL listener, a port that is published twice and a long list get short warnings', async (t) => {
+test('a port that is published twice and a long list get short warnings', async (t) => {
   const port = await freePorts(1)
   const unknown = Object.fromEntries(Array.from({ length: 500 }, (_, at) => [`KAFKA_UNKNOWN_${at}`, 'v']))
   const services = {
     k: kafka(unknown, { ports: [`${port}:9092`] }),
     mq: { image: 'rabbitmq', ports: [`${port}:5672`] },
   }
-  const [open, twice] = await Promise.all([
-    up(t, '--listener', 'PLAINTEXT:0', '--user', 'app:secret'),
-    up(t, '--config-file', folderWith(t, { 'compose.yml': { services } })),
-  ])
-  await until('the open port is named', () => open.printed.err.includes('no login in spite of --user'))
-  assert.doesNotMatch(open.printed.out, /need/)
+  const twice = await up(t, '--config-file', folderWith(t, { 'compose.yml': { services } }))
   await until('the clash is named', () =>
     twice.printed.err.includes(`mq gets a free port, because ${port} is given twice`),
   )

@@ -163,7 +163,7 @@ test('the same command starts again on its folder, and a refused one leaves no c
   await (await command(t, dataDir, ['--brokers', '3', '--load', file])).kill()
   const { printed, kill } = await command(t, dataDir, ['--load', file])
   await until('the command is ready', () => /^ready$/m.test(printed()))
-  assert.match(printed(), /is not loaded.* topics: orders\n[^]*broker 3 is at/)
+  assert.match(printed(), /broker 3 is at[^]*has loaded .* at an earlier start/)
   await kill()
 })
 

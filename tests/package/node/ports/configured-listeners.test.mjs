@@ -40,7 +40,8 @@ function service(config, ports) {
 function planned(config, options) {
   const { ids = [1], host = '127.0.0.1' } = options
   const { listeners } = configuredListeners(config, { ...options, ids, host })
-  const described = listeners.map(({ name, protocol, host: own, portOf, advertisedOf }) => {
+  const described = listeners.map(({ name, isOpen, protocol, host: own, portOf, advertisedOf }) => {
+    if (isOpen === false) return `${name} closed`
     const brokers = ids.map((id) => {
       const port = portOf(id) || FREE
       const told = advertisedOf(id, port)
@@ -162,9 +163,9 @@ test('users and tls apply to the listeners whose protocol has them, or else to a
   checkAll([
     [{}, { tls, command: withPem }, 'PLAINTEXT 1>localhost:1, SSL/SSL 2'],
     [configOf('', 'A://:1,B://:2'), { users, tls }, 'A/SASL_SSL 1, B/SASL_SSL 2'],
-    [mixed, {}, 'PLAINTEXT 1, SASL_PLAINTEXT 2, SSL 3'],
+    [mixed, {}, 'PLAINTEXT 1, SASL_PLAINTEXT closed, SSL closed'],
     [mixed, { users, tls }, 'SASL_PLAINTEXT/SASL_PLAINTEXT 2, PLAINTEXT 1, SSL/SSL 3'],
-    [mixed, { users, host: '0.0.0.0' }, 'SASL_PLAINTEXT/SASL_PLAINTEXT 2, PLAINTEXT@127.0.0.1 1, SSL@127.0.0.1 3'],
+    [mixed, { users, host: '0.0.0.0' }, 'SASL_PLAINTEXT/SASL_PLAINTEXT 2, PLAINTEXT@127.0.0.1 1, SSL closed'],
     [configOf('', 'A://:1,B://localhost:2'), { host: '0.0.0.0' }, 'A 1, B@127.0.0.1 2'],
     [inside, { users }, 'PLAINTEXT/SASL_PLAINTEXT 1>localhost:1, SASL_PLAINTEXT/SASL_PLAINTEXT 2'],
     [{}, { users, command: fromFiles }, 'PLAINTEXT 1>localhost:1, SASL_PLAINTEXT/SASL_PLAINTEXT 2'],

@@ -140,7 +140,6 @@ test('all listeners follow a broker that is killed, started, added and removed',
 })
 
 test('wrong listeners are refused, and a port in use leaves no listener open', async (t) => {
-  const warnings = warningsOf(t)
   const cluster = await open(t, { brokers: 2, profile: 'kafka', config: { 'advertised.listeners': 'is not read' } })
   /** @type {[unknown, RegExp][]} */
   const cases = [
@@ -176,9 +175,8 @@ test('wrong listeners are refused, and a port in use leaves no listener open', a
   const listeners = [{ port }, { name: 'b', port: [0, taken] }]
   await assert.rejects(cluster.listen({ listeners }), { name: 'TabmqListenError', code: 'EADDRINUSE', port: taken })
   assert.equal(await knock(`127.0.0.1:${port}`), 'ECONNREFUSED')
-  const addresses = await cluster.listen({ users, listeners: [{ protocol: 'PLAINTEXT', port }] })
+  const addresses = await cluster.listen({ listeners: [{ protocol: 'PLAINTEXT', port }] })
   assert.deepEqual(await toldAt(addresses[0]), addresses)
-  assert.match(warnings(), /users has no effect without a listener that has SASL/)
 })
 
 test("Kafka's configs give several listeners, and one whose port is in use takes another", async (t) => {
@@ -190,9 +188,10 @@ test("Kafka's configs give several listeners, and one whose port is in use takes
   const busy = port + 3
   await occupy(t, busy)
   const config = {
-    KAFKA_LISTENERS: `INSIDE://:${inside},OUTSIDE://:${outside},SECURE://:${secure},BUSY://:${busy},CONTROLLER://:1`,
+    KAFKA_LISTENERS: `INSIDE://:${inside},OUTSIDE://:${outside},SECURE://:${secure},BUSY://:${busy},TLS://:0,CONTROLLER://:1`,
     KAFKA_ADVERTISED_LISTENERS: `INSIDE://kafka:${inside},OUTSIDE://localhost:${outside},SECURE://localhost:${secure},BUSY://localhost:${busy}`,
-    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT,SECURE:SASL_SSL,BUSY:PLAINTEXT',
+    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:
+      'INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT,SECURE:SASL_PLAINTEXT,BUSY:PLAINTEXT,TLS:SSL',
   }
   const cluster = await open(t, { brokers: 1, profile: 'kafka', config })
   const addresses = await cluster.listen({ users })
@@ -211,7 +210,7 @@ test("Kafka's configs give several listeners, and one whose port is in use takes
   const kafka = await connectKafka({ brokers: addresses, sasl })
   defer(t, () => kafka.close())
   await sendTo(kafka.producer(), 'orders', 'x')
-  assert.match(warnings(), /listener SECURE is open without TLS, for this machine only, because tls is not set/)
+  assert.match(warnings(), /listener TLS stays closed, because tls is not set$/m)
   assert.match(warnings(), RegExp(`INSIDE tells clients to connect to 127.0.0.1:${inside} instead of kafka:${inside}`))
   assert.match(warnings(), RegExp(`listener BUSY of broker 1 has port \\d+, because ${busy} is not free`))
 

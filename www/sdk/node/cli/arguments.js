@@ -3,6 +3,8 @@ import { parseArgs } from 'node:util'
 import { PORT_MAX } from '../../base/index.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
+const ABOUT_DATA_OR_ACCESS = /^(data-dir|load|definitions|journal|to|host|tls-(cert|key)|(\w+-)?(user|ca))$/
+
 /** An error that ends the command with its message, and without a stack. */
 export class CommandError extends Error {
   /**
@@ -87,27 +89,31 @@ export const flagOf = (option = 'port') => `--${option.replace(/[A-Z]/g, (capita
  * @param {typeof wrong} [fail]
  */
 export function read(config, fail = wrong) {
+  let parsed
   try {
-    const parsed = parseArgs(config)
-    warnOfRepeats(config)
-    return parsed
+    parsed = parseArgs(config)
   } catch (error) {
     // The error's own message would quote the argument, which may be a password.
     if (error.code === 'ERR_PARSE_ARGS_UNEXPECTED_POSITIONAL' && /--[\w-]*(user|config)\b/.test(process.argv.join(' ')))
       return fail('An argument has no flag before it')
     return fail(error.message.split(/\.\s/)[0])
   }
+  checkRepeats(config, fail)
+  return parsed
 }
 
 /**
- * Warns of each flag that is given with different values. It quotes no value, because that may be a password.
+ * Refuses a flag about data or access that is given with different values, and warns of any other. It quotes no value,
+ * because that may be a password.
  * @param {import('node:util').ParseArgsConfig} config
+ * @param {typeof wrong} fail
  */
-function warnOfRepeats(config) {
+function checkRepeats(config, fail) {
   const given = parseArgs({ ...config, tokens: true }).tokens.filter((token) => token.kind === 'option')
   for (const [flag, { multiple }] of Object.entries(config.options ?? {})) {
     const values = new Set(given.filter(({ name }) => name === flag).map(({ value }) => value))
-    if (values.size > 1 && !multiple)
-      console.warn(`tabmq: --${flag} is given more than once, and only the last value is used`)
+    if (values.size < 2 || multiple) continue
+    if (ABOUT_DATA_OR_ACCESS.test(flag)) fail(`--${flag} is given twice`)
+    console.warn(`tabmq: --${flag} is given more than once, and only the last value is used`)
   }
 }

@@ -1,7 +1,15 @@
 // `npx tabmq` without a command: a cluster on this machine, until Ctrl-C.
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
-import { JOURNAL_TOPIC, NAMES_IN_FILES, QUEUE_LINK, isOfStorage, kafkaSeriesOf, placeAt } from '../../base/index.js'
+import {
+  IF_MISSING,
+  JOURNAL_TOPIC,
+  NAMES_IN_FILES,
+  QUEUE_LINK,
+  isOfStorage,
+  kafkaSeriesOf,
+  placeAt,
+} from '../../base/index.js'
 import { controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
 import { serveUi } from '../ui.js'
@@ -10,8 +18,11 @@ import { endWhenAsked, holdWarnings, interruptWithStdin, printWarnings } from '.
 import { CLUSTER, FOR_BROKERS } from './flags.js'
 import { helpOf } from './help.js'
 import { readPlan } from './config-files.js'
-import { warnOfConflicts, warnOfSpareAddresses } from './conflicts.js'
+import { checkListenerConfigs, warnOfConflicts, warnOfSpareAddresses } from './conflicts.js'
 import { JournalCommand } from './journal.js'
+import { loadOnce } from './load.js'
+import { checkProtection } from './protection.js'
+import { ALTERNATIVES, prepareVolumeFolder } from '../config/volume-folder.js'
 import {
   decidedPorts,
   hasPorts,
@@ -21,15 +32,7 @@ import {
   withoutRunningServices,
 } from './queue-services.js'
 import { hasJournal, isJmsSeparate, readDefinitions, startQueues } from './queues.js'
-import {
-  configFlagsOf,
-  listenersOf,
-  securityOf,
-  topicsOf,
-  warnOfFewBrokers,
-  warnOfKeptSettings,
-  warnOfKeptTopics,
-} from './settings.js'
+import { configFlagsOf, listenersOf, securityOf, topicsOf, warnOfFewBrokers, warnOfKeptSettings } from './settings.js'
 import { kafkaHint, printQueueUrls, queueHint, securityHint } from './hints.js'
 import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summary.js'
 import { chooseKafkaVersion, chooseRabbitmqVersion } from './versions.js'
@@ -73,7 +76,10 @@ else if (values['insecure-ports'] && !values.config && !values['data-dir'])
 const configFlags = configFlagsOf(values)
 const security = securityOf(values)
 const listeners = listenersOf(values)
+if (listeners) checkListenerConfigs(configFlags)
 const wholePlan = readPlan(values, configFlags)
+const volumeFolder = wholePlan?.volumeFolder
+const dataDir = values['data-dir'] ?? volumeFolder
 const binding = { freePorts: port !== undefined && number(port) === 0, host }
 /**
  * @param {import('../config/plan.js').Plan | undefined} plan
@@ -96,7 +102,7 @@ if ((values.definitions !== undefined || journal !== undefined) && !planHasPorts
 }
 const plan = await withFreeAmqpPorts(toStart, queuePorts, { ...binding, otherPorts: [controlPort, registryPort] })
 
-const snapshot = load === undefined ? null : await snapshotToLoad(load, 'data-dir' in values)
+const snapshot = load === undefined ? null : await snapshotToLoad(load, dataDir !== undefined)
 
 const flags = { ...security, host, insecure: values['insecure-ports'], stompDialect: queuePorts.stompDialect }
 let access = queueAccess(plan, flags)
@@ -137,11 +143,16 @@ try {
   const [, storedBrokers] = /^brokers: cluster '.*' has (\d+)/.exec(error.message) ?? []
   if (storedBrokers)
     refuse(
-      `--brokers: the data folder ${values['data-dir']} has ${storedBrokers}. Leave the flag out, or use another folder`,
+      `--brokers: the data folder ${dataDir} has ${storedBrokers}. Use --brokers ${storedBrokers}, or another folder`,
       2,
     )
+  if (volumeFolder && error.name === 'TabmqClusterInUseError')
+    refuse(`another copy of this compose file uses the data folder ${volumeFolder}. ${ALTERNATIVES}`, 1)
   if (error.name === 'TabmqOptionError' && error.message.startsWith('users') && !security.users)
     refuse(`--config-file: ${printable(error.message)}`, 2)
+  const isOfFile = { topics: !values.topic, clusterId: !values['cluster-id'] }[String(error.option)]
+  if (error.name === 'TabmqOptionError' && plan && isOfFile)
+    refuse(`--config-file: ${printable(error.message)}${volumeFolder ? ` (the data is in ${volumeFolder})` : ''}`, 2)
   if (error.name === 'TabmqOptionError')
     wrong(error.message.replace(/^\w+/, (/** @type {string} */ name) => FLAGS[name] ?? flagOf(name)).replace(/\.$/, ''))
   if (error instanceof TabmqSnapshotError || error instanceof TabmqFileError)
@@ -165,49 +176,60 @@ function originOf({ option, service, port: failedPort }) {
     : flag
 }
 
-/**
- * Opens the ports for Kafka's clients, unless a compose file has only other brokers.
- * @param {import('../../index.js').Cluster} cluster
- * @param {Pick<import('../ports/kafka/configured-listeners.js').Command, 'report' | 'opened'>} callbacks
- */
-async function listen(cluster, callbacks) {
+/** The options for Kafka's ports, or undefined if a compose file has only other brokers. */
+function kafkaOptions() {
   // `--port 0` only asks for free ports. Setups without a login have always got a Kafka port with it.
   const kafkaFlags = ['brokers', 'listener', 'advertise', 'topic', ...(isSeparate && binding.freePorts ? [] : ['port'])]
   const isAskedFor = kafkaFlags.some((option) => option in values)
   if (plan?.brokers.length === 0 && !isAskedFor) return undefined
 
   const advertise = values.advertise?.flatMap((list) => list.split(','))
-  const addresses = await cluster.listen({
+  return {
     port: port === undefined ? undefined : number(port),
-    host,
     advertise: advertise?.length === 1 ? advertise[0] : advertise,
     listeners,
+    command: {
+      services: plan?.brokers,
+      usersAreFromFiles: !security.users,
+      tlsIsFromFiles: !security.tls,
+      insecure: flags.insecure,
+    },
+  }
+}
+
+/**
+ * Opens the ports for Kafka's clients.
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {NonNullable<ReturnType<typeof kafkaOptions>>} options
+ * @param {Pick<import('../ports/kafka/configured-listeners.js').Command, 'report' | 'opened'>} callbacks
+ */
+async function listen(cluster, { command, ...options }, callbacks) {
+  const addresses = await cluster.listen({
+    ...options,
+    host,
     users: security.users ?? plan?.users,
     tls: security.tls ?? plan?.tls,
-    ...{
-      [FROM_COMMAND]: {
-        services: plan?.brokers,
-        usersAreFromFiles: !security.users,
-        tlsIsFromFiles: !security.tls,
-        insecure: flags.insecure,
-        ...callbacks,
-      },
-    },
+    ...{ [FROM_COMMAND]: { ...command, ...callbacks } },
   })
-
-  warnOfSpareAddresses(advertise, cluster.brokers())
-  const { protocols = {} } = addresses
-  const withoutLogin = Object.keys(protocols).filter((name) => !protocols[name].startsWith('SASL'))
-  if (security.users && !listeners && withoutLogin.length > 0)
-    console.warn(
-      `tabmq: as the configs say, these listeners ask for no login in spite of --user: ${withoutLogin.join(', ')}`,
-    )
+  warnOfSpareAddresses([options.advertise ?? []].flat(), cluster.brokers())
   return addresses
 }
 
 async function runCluster() {
   const misplacedFlag = Object.keys(values).find((option) => option.startsWith('journal-') || option === 'standby')
   if (misplacedFlag) refuse(`--${misplacedFlag}: needs --journal`, 2)
+
+  const kafka = kafkaOptions()
+  checkProtection(flags, {
+    plan,
+    kafka,
+    configs: configFlags,
+    dataDir,
+    queuePorts: portDecisions,
+    hasRegistry: (registryPort ?? plan?.registry?.port) !== undefined,
+    hasControlPort: controlPort !== null,
+  })
+  if (volumeFolder) prepareVolumeFolder(volumeFolder)
 
   const fileConfigs =
     kafkaSeriesOf(kafkaVersion.version) === '3.9' ? withTimestampLimits(plan?.configs ?? []) : plan?.configs
@@ -219,23 +241,17 @@ async function runCluster() {
     rabbitmqVersion: rabbitmqVersion.version,
     config: configs,
     ...{ [NAMES_IN_FILES]: plan && fileConfigs?.map(([name]) => configNamed(name)) },
-    topics: [...(plan?.topics ?? []), ...(values.topic ?? [])],
+    // As in Docker, a file's setup leaves an existing topic as it is.
+    topics: [...(plan?.topics ?? []).map((spec) => ({ ...spec, [IF_MISSING]: true })), ...(values.topic ?? [])],
     clusterId: values['cluster-id'] ?? plan?.clusterId,
-    dataDir: values['data-dir'],
+    dataDir,
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
   warnOfKeptSettings(cluster, configs, profile)
   warnOfFewBrokers(cluster)
   const topics = topicsOf(plan?.topics, values.topic)
-  // A topic that can't be described yet must not stop the start.
-  if (values['data-dir']) await warnOfKeptTopics(cluster, topics).catch(() => {})
 
-  const loadedTopics = new Set()
-  const loaded =
-    snapshot &&
-    (await snapshot
-      .restore(cluster, { onProgress: ({ topic }) => loadedTopics.add(topic) })
-      .catch(ignoreIfAlreadyLoaded))
+  const loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir }))
 
   /** @type {import('../../amqp/messages.js').Link} */
   const link = Object(cluster)[QUEUE_LINK]
@@ -245,10 +261,12 @@ async function runCluster() {
   if (isSeparate || hasLocalGuest) link.hideTopics?.([])
 
   const hasQueues =
-    portDecisions.some(({ isOpen }) => isOpen) || (portDecisions.length > 0 && (await hasJournal(cluster)))
+    flagDefinitions.length > 0 ||
+    portDecisions.some(({ isOpen }) => isOpen) ||
+    (portDecisions.length > 0 && (await hasJournal(cluster)))
   // The queues start before Kafka's ports open, because the queue server names further topics to hide.
   const { queues, afterReset } = hasQueues
-    ? await startQueues(cluster, definitions, { services: access.started, folder: values['data-dir'] })
+    ? await startQueues(cluster, definitions, { services: access.started, folder: dataDir })
     : { queues: undefined, afterReset: async () => {} }
   if (queues && access.hasOpenJms && !(await isJmsSeparate(queues))) {
     access = queueAccess(plan, flags, true)
@@ -258,10 +276,12 @@ async function runCluster() {
   /** @type {import('./summary.js').Row[]} */
   const rows = []
   let kafkaAuth = { users: {} }
-  const addresses = await listen(cluster, {
-    report: (row) => rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
-    opened: (backend, users) => (kafkaAuth = kafkaLogins(backend, users)),
-  })
+  const addresses =
+    kafka &&
+    (await listen(cluster, kafka, {
+      report: (row) => rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
+      opened: (backend, users) => (kafkaAuth = kafkaLogins(backend, users)),
+    }))
   warnOfConflicts(values, configFlags, addresses)
   portDecisions = withoutKafkaPorts(portDecisions, queuePorts, rows)
 
@@ -323,12 +343,7 @@ async function runCluster() {
   printQueueUrls(urls)
   if (registry.url) console.log(`the schema registry is at ${registry.url}`)
   if (controlUrl) console.log(`the control port is at ${controlUrl}`)
-  if (loaded)
-    console.log(`loaded ${load} (topics: ${loaded.topics}, records: ${loaded.records}, groups: ${loaded.groups})`)
-  if (loaded && loadedTopics.has(JOURNAL_TOPIC))
-    console.log(
-      `loaded the durable queues and their persistent messages${hasQueues ? '' : ' (to reach them, add --amqp-port 5672)'}`,
-    )
+  if (snapshot) printLoaded(loaded, hasQueues)
 
   const page = {
     host: '127.0.0.1',
@@ -348,15 +363,18 @@ async function runCluster() {
   if (pageUrl) rows.push(rowAt('page', pageUrl, 'token in its address'))
   for (const line of plan ? serviceLines(plan, serviceUrls, rows, registry.line) : []) console.log(line)
   for (const { line } of [kafkaVersion, rabbitmqVersion]) if (line) console.log(line)
-  if (plan || securityHint(openRows) || !isLoopback(host)) console.log(tableLines(rows).join('\n'))
+  if (volumeFolder)
+    console.log(
+      `the data of the file's volumes is in ${printable(volumeFolder)}; deleting that folder empties the brokers`,
+    )
+  else if (!dataDir && plan?.dataVolumes.length)
+    console.log("the data is in memory, because the profile test does not use the file's volumes")
+  if (plan || security.users || security.tls || securityHint(openRows) || !isLoopback(host))
+    console.log(tableLines(rows).join('\n'))
 
   printWarnings()
   if ('rabbitmq-version' in values && !queues && !ui)
     console.warn('tabmq: --rabbitmq-version has no effect without a port for the queues, such as --amqp-port')
-  if (security.users && !openRows.some(({ users }) => users))
-    console.warn('tabmq: clients need no login in spite of --user, because no listener has SASL')
-  if (security.tls && !openRows.some(({ tls }) => tls))
-    console.warn('tabmq: clients need no TLS in spite of --tls-cert, because no listener has SSL')
 
   // The hint's commands log in as guest without TLS, so it is left out where they would fail.
   const tryQueues = portDecisions.some(({ options }) => options.users || options.refusesGuest || options.tls)
@@ -383,15 +401,17 @@ function warnOfQueuePorts() {
 }
 
 /**
- * Only warns if the snapshot's topics exist in a data folder, because its first start has loaded them.
- * @param {unknown} error
+ * @param {Awaited<ReturnType<typeof loadOnce>> | null} loaded
+ * @param {boolean} hasQueues
  */
-function ignoreIfAlreadyLoaded(error) {
-  if (!values['data-dir'] || !(error instanceof TabmqSnapshotError) || error.why !== 'topicsExist') throw error
-  console.warn(
-    `tabmq: ${load} is not loaded, because the data folder already has these topics: ${error.names.join(', ')}`,
-  )
-  return null
+function printLoaded(loaded, hasQueues) {
+  if (!loaded) return console.log(`the data folder has loaded ${load} at an earlier start`)
+  const { topics, records, groups } = loaded.summary
+  console.log(`loaded ${load} (topics: ${topics}, records: ${records}, groups: ${groups})`)
+  if (loaded.topics.has(JOURNAL_TOPIC))
+    console.log(
+      `loaded the durable queues and their persistent messages${hasQueues ? '' : ' (to reach them, add --amqp-port 5672)'}`,
+    )
 }
 
 /** @param {string} journal */

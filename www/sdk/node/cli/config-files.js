@@ -4,9 +4,10 @@ import { resolve } from 'node:path'
 import { configRefusal, initSync } from '../../tabmq.js'
 import { WASM_NAME } from '../../platform/index.js'
 import { overrideFilesOf, projectIn } from '../config/compose/project-files.js'
-import { isHarmless, withShortList } from '../config/config-names.js'
-import { planOf } from '../config/plan.js'
+import { configNamed, isHarmless, withShortList } from '../config/config-names.js'
+import { BROKERS_MAX, planOf } from '../config/plan.js'
 import { isFolder, textOf } from '../config/text-files.js'
+import { volumeFolderOf } from '../config/volume-folder.js'
 import { storedIn } from '../folder/read-folder.js'
 import { isLoopback } from '../ports/hosts.js'
 import { number, printable, refuse } from './arguments.js'
@@ -20,9 +21,10 @@ const WARNING_LENGTH_MAX = 500
 /**
  * Reads the files, makes the plan, and prints its warnings.
  * @param {{ 'config-file'?: string[], 'compose-profile'?: string[], brokers?: string, 'data-dir'?: string, topic?:
- *   string[], user?: string[], 'tls-cert'?: string, host?: string, 'insecure-ports'?: boolean }} flags
+ *   string[], user?: string[], 'tls-cert'?: string, host?: string, 'insecure-ports'?: boolean, profile?: string,
+ *   'memory-bytes'?: string }} flags
  * @param {[name: string, value: string | null][]} overrides
- * @returns {Plan | undefined}
+ * @returns {(Plan & { volumeFolder?: string }) | undefined} `volumeFolder` is the data folder for the file's volumes
  */
 export function readPlan(flags, overrides) {
   if (!flags['config-file']) {
@@ -68,7 +70,31 @@ export function readPlan(flags, overrides) {
   const plan = orRefuse(() => planOf(files, options, warn))
   if (storedCount && plan.described > 0 && plan.described !== storedCount && !flags.brokers)
     warn(`the data folder keeps its number of brokers, ${storedCount}. The file has ${plan.described}`)
-  return { ...plan, configs: plan.configs.filter((config) => !isHarmless(...config)) }
+
+  const volumeFolder =
+    'data-dir' in flags || flags.profile === 'test' ? undefined : orRefuse(() => volumeFolderOf(plan))
+  if (volumeFolder) checkFits(volumeFolder, plan, flags)
+  const isReplaced = (/** @type {string} */ name) =>
+    ('data-dir' in flags || plan.dataVolumes.length > 0) && /^log\.dirs?$/.test(configNamed(name))
+  const configs = plan.configs.filter(([name, value]) => !isHarmless(name, value) && !isReplaced(name))
+  return { ...plan, configs, volumeFolder }
+}
+
+/**
+ * Refuses a start that the data folder of the file's volumes can't serve.
+ * @param {string} folder
+ * @param {Plan} plan
+ * @param {{ brokers?: string, 'memory-bytes'?: string }} flags
+ */
+function checkFits(folder, { described }, flags) {
+  if ('memory-bytes' in flags)
+    refuse("--memory-bytes: the file's volumes need a data folder. To stay in memory, add --profile test", 2)
+  const stored = storedBrokers(folder)
+  if (stored && described > 0 && Math.min(described, BROKERS_MAX) !== stored && !flags.brokers)
+    refuse(
+      `--config-file: the number of brokers is ${described} in the file, but ${stored} in the data folder ${printable(folder)}. Add --brokers ${stored} to keep the data, or delete that folder to start empty`,
+      2,
+    )
 }
 
 /**

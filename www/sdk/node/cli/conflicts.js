@@ -1,10 +1,21 @@
-// The flags of `npx tabmq` that lose their effect when combined with others. Earlier releases accepted such
-// combinations, so tabmq only warns.
+// The flags of `npx tabmq` that lose their effect when combined with others.
 import { FOR_LISTENERS, configNamed } from '../config/config-names.js'
-import { printable } from './arguments.js'
+import { printable, refuse } from './arguments.js'
 
 /** @param {string} sentence */
 const warn = (sentence) => console.warn(`tabmq: ${printable(sentence)}`)
+
+/**
+ * Refuses `--listener` beside a `--config` whose login or TLS it would drop.
+ * @param {[name: string, value: string | null][]} configs
+ */
+export function checkListenerConfigs(configs) {
+  const secured = configs.find(
+    ([name, value]) => FOR_LISTENERS.includes(configNamed(name)) && /SASL|SSL/i.test(value ?? ''),
+  )
+  if (secured)
+    refuse(`--listener: has its own protocol, so it can't be used with SASL or SSL in --config ${secured[0]}`, 2)
+}
 
 /**
  * @param {{ port?: string, listener?: string[], advertise?: string[], 'data-dir'?: string, 'config-file'?: string[] }}

@@ -104,7 +104,7 @@ export const MIGRATE = {
     'no-tls': toggle('Connects to Kafka without TLS. Use it if `--ca` is only for RabbitMQ.'),
     'management-url': single(
       'URL',
-      "RabbitMQ's management API, or `none`. If AMQP uses its standard port, the default is the API's standard port.",
+      "RabbitMQ's management API, or `none`. If AMQP uses its standard port, the default is the API's standard port. If the URL has a user but no password, it is read from `TABMQ_MANAGEMENT_PASSWORD`.",
     ),
 
     'source-user': under('Connecting to a running source', login('Logs in to the source.', 'TABMQ_SOURCE_PASSWORD')),
@@ -113,7 +113,7 @@ export const MIGRATE = {
     'source-ca': single('FILE', 'Trusts this PEM certificate for the source. Implies `--source-tls`.'),
     'source-management-url': single(
       'URL',
-      "The source's management API, with an administrator's login. It is used to find transient messages and non-durable queues, which only RabbitMQ can receive. Without it, copying queues needs `--allow-loss`.",
+      "The source's management API, with an administrator's name. The password is read from `TABMQ_SOURCE_MANAGEMENT_PASSWORD`. It is used to find transient messages and non-durable queues, which only RabbitMQ can receive. Without it, copying queues needs `--allow-loss`.",
     ),
   },
   exits: {
@@ -156,13 +156,16 @@ export const CLUSTER = {
   summary: 'Starts a Kafka-compatible cluster, with optional ports for RabbitMQ and ActiveMQ clients.',
   usage: 'npx tabmq [options]',
   details:
-    'Without `--data-dir`, the data is kept in memory and is lost when the command stops. By default, Kafka and ActiveMQ clients need no password.',
+    "Without `--data-dir` or a compose file's data volume, the data is kept in memory and is lost when the command stops. By default, Kafka and ActiveMQ clients need no password.",
   flags: {
     brokers: single(
       'N',
       'The number of brokers, from 1 to 9 (default: 1, or the number in the data folder or compose file).',
     ),
-    topic: repeated('NAME[:PARTITIONS[:REPLICAS]][:compact]', 'Creates a topic unless it exists, such as `orders:3`.'),
+    topic: repeated(
+      'NAME[:PARTITIONS[:REPLICAS]][:compact]',
+      'Creates a topic, such as `orders:3`, or adds the partitions and the policy that it lacks.',
+    ),
     ui: toggle(
       "Serves a page that shows your app's traffic, topics and queues. It uses a token in its address instead of a login, and has no TLS.",
     ),
@@ -177,13 +180,19 @@ export const CLUSTER = {
     version: { ...toggle('Prints the version.'), short: 'v' },
     help,
 
-    'data-dir': under('Data', single('DIR', 'Stores the data in this folder.')),
-    'memory-bytes': single('N', 'Without `--data-dir`, a broker refuses new records once it stores this many bytes.'),
+    'data-dir': under(
+      'Data',
+      single(
+        'DIR',
+        'Stores the data in this folder (default: `.tabmq/` beside a compose file that has a data volume).',
+      ),
+    ),
+    'memory-bytes': single('N', 'In memory, a broker refuses new records once it stores this many bytes.'),
     load: single(
       'FILE',
-      "Loads a snapshot's topics, groups and queues. If the data folder already has one of the topics, nothing is loaded.",
+      "Loads a snapshot's topics, groups and queues. A data folder loads each file once. If it already has one of the topics, the command fails.",
     ),
-    'cluster-id': single('ID', 'The id of a new cluster (default: a random id).'),
+    'cluster-id': single('ID', "The cluster's id (default: a random id). A data folder with another id is refused."),
 
     config: under(
       'Configs',

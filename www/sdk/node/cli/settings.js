@@ -6,9 +6,6 @@ import { FILE_BYTES_MAX, readLimited } from '../config/text-files.js'
 
 /** @typedef {import('../../index.js').TopicSpec} TopicSpec */
 
-/** Kafka's number for the configs of a topic. */
-const TOPIC_RESOURCE = 2
-
 /**
  * @param {string} flag
  * @param {string} path
@@ -92,50 +89,6 @@ export const topicsOf = (fileTopics = [], flags = []) => [
     return { topic, numPartitions, replicationFactor, configEntries }
   }),
 ]
-
-/**
- * Names the topics that a data folder has with other settings than those that are asked for.
- * @param {import('../../index.js').Cluster} cluster
- * @param {TopicSpec[]} topics
- */
-export async function warnOfKeptTopics(cluster, topics) {
-  if (topics.length === 0) return
-  const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
-  const metadata = await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) })
-  const { resources } = await admin.describeConfigs({
-    resources: topics.map(({ topic }) => ({ type: TOPIC_RESOURCE, name: topic })),
-    includeSynonyms: false,
-  })
-  await admin.disconnect()
-
-  const partitionsOf = new Map(metadata.topics.map(({ name, partitions }) => [name, partitions]))
-  const configsOf = new Map(resources.map(({ resourceName, configEntries }) => [resourceName, configEntries]))
-  /**
-   * Makes values comparable, because the brokers write lists, numbers and booleans in their own way.
-   * @param {unknown} value
-   */
-  const normalized = (value) =>
-    String(Number(value) || value)
-      .toLowerCase()
-      .split(/\s*,\s*/)
-      .sort()
-      .join()
-
-  for (const { topic, numPartitions = -1, replicationFactor = -1, configEntries = [] } of topics) {
-    const partitions = partitionsOf.get(topic) ?? []
-    const replicas = partitions[0]?.replicas.length
-    const kept = [
-      numPartitions > 0 && numPartitions !== partitions.length && `partitions=${partitions.length}`,
-      replicationFactor > 0 && replicationFactor !== replicas && `replicas=${replicas}`,
-      ...configEntries.map(({ name, value }) => {
-        const stored = configsOf.get(topic)?.find(({ configName }) => configName === name)
-        return stored && normalized(stored.configValue) !== normalized(value) && `${name}=${stored.configValue}`
-      }),
-    ].filter(Boolean)
-    if (kept.length > 0)
-      console.warn(`tabmq: the data folder keeps the topic ${topic} as it is, with ${kept.join(', ')}`)
-  }
-}
 
 /**
  * Warns if a replication factor exceeds the number of brokers. It is no error, because Kafka too would start, and then

@@ -27,7 +27,7 @@ export async function snapshotToLoad(path, isStored) {
     const copy = isCopied ? await received(path, fs.createReadStream(path), isStored) : undefined
     const file = new SnapshotFile(path, copy)
     const restore = await restorerOf(file, isStored)
-    return { restore, checkAgain: async () => (isCopied ? restore : restorerOf(file, isStored)) }
+    return { entries: file.entries, restore, checkAgain: async () => (isCopied ? restore : restorerOf(file, isStored)) }
   } catch (error) {
     return refuse(`--load: ${printable(error.message.includes(path) ? error.message : `${path}: ${error.message}`)}`, 2)
   }

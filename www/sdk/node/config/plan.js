@@ -8,6 +8,7 @@ import { loadProject, within } from './compose/project.js'
 import { VARIABLE, parseConfigFile } from './config-file.js'
 import { configNamed } from './config-names.js'
 import { activemqService } from './services/activemq.js'
+import { dataVolumesOf } from './services/data-volumes.js'
 import { kafkaVersionIn } from './services/image-versions.js'
 import { clusterIdIn, nodeIdOf, sharedConfigs } from './services/kafka.js'
 import { demandsIn, oneCluster } from './services/kafka-clusters.js'
@@ -23,7 +24,7 @@ import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
 import { readBytes, readText } from './text-files.js'
 
-const BROKERS_MAX = 9
+export const BROKERS_MAX = 9
 
 /** @typedef {import('./config-file.js').Config} Config */
 /** @typedef {import('./compose/service.js').Service} Service */
@@ -61,7 +62,7 @@ export function planOf(files, options, warn) {
   const paths = (composeFiles.length > 0 ? composeFiles : parsed).map(({ path }) => path)
 
   return within(paths.join(', '), () => {
-    const { roles, skipped } = servicesOf(composeFiles, options, warn)
+    const { roles, skipped, project } = servicesOf(composeFiles, options, warn)
     const commands = [...roles.keys()].flatMap((service) => service.commands)
     const kafka = [...roles.keys()].filter((service) => roles.get(service) === 'kafka')
     const active = [...roles.keys()]
@@ -101,6 +102,8 @@ export function planOf(files, options, warn) {
       /** The number of brokers in the compose file, of which `count` start. */
       described: kafka.length > 0 ? allBrokers.length : 0,
       count,
+      project,
+      dataVolumes: dataVolumesOf(roles),
       brokers: listening,
       kafkaImages: brokers.flatMap(({ service }) => (service?.baseImage ? kafkaVersionIn(service.baseImage) : [])),
       configs: sharedConfigs(brokers, { ...limits, overridden }, warn),
@@ -178,14 +181,15 @@ function queueServicesOf(roles, context) {
  * @param {import('./compose/project.js').ComposeFile[]} files
  * @param {PlanOptions} given
  * @param {Warn} warn
- * @returns {ReturnType<typeof selectServices>}
+ * @returns {ReturnType<typeof selectServices> & { project?: { name: string, path: string } }} `path` is its first file
  */
 function servicesOf(files, { env, profiles }, warn) {
   if (files.length === 0 && profiles) warn('--compose-profile has no effect without a compose file')
   if (files.length === 0) return { roles: new Map(), skipped: new Map() }
   const project = loadProject(files, env)
   for (const sentence of project.warnings) warn(sentence)
-  return selectServices(project.services, profiles ?? project.profiles, warn)
+  const selected = selectServices(project.services, profiles ?? project.profiles, warn)
+  return { ...selected, project: { name: project.name, path: files[0].path } }
 }
 
 /**

@@ -14,10 +14,11 @@ import {
 } from '../../base/index.js'
 import { keepsGuestLocal } from '../access.js'
 import { advertiseRule } from './kafka/advertised.js'
-import { FROM_COMMAND, configuredListeners } from './kafka/configured-listeners.js'
-import { usersOfFiles, withinFile } from './kafka/listener-access.js'
-import { givenListeners, listenersRule } from './kafka/listener-option.js'
+import { FROM_COMMAND } from './kafka/configured-listeners.js'
+import { usersOfFiles } from './kafka/listener-access.js'
+import { listenersRule } from './kafka/listener-option.js'
 import { Listeners, rowOf } from './kafka/listeners.js'
+import { plannedListeners } from './kafka/planned-listeners.js'
 import { hasLogin, hasTls } from './kafka/protocols.js'
 import { openRegistryPortInThread } from './registry/registry-thread.js'
 import { SECURITY_OPTIONS, checkSecurity } from '../security/index.js'
@@ -63,9 +64,7 @@ export async function listen(backend, givenOptions) {
   const command = givenOptions[FROM_COMMAND]
   const ids = backend.brokers().map(({ id }) => id)
   const context = { host, ids, ...secured, command }
-  const planned = listeners
-    ? { listeners: givenListeners(listeners, context).map((one) => withinFile(one, context)), warnings: [] }
-    : configuredListeners(backend.config(), { ...context, port, advertise })
+  const planned = plannedListeners(backend.config(), { ...context, listeners, port, advertise })
   const open = planned.listeners.filter(({ isOpen = true }) => isOpen)
 
   const hasQueues = Object.values(queueOptions).some((option) => option !== undefined)
@@ -73,12 +72,8 @@ export async function listen(backend, givenOptions) {
     warn('origins has no effect without stompWsPort or registryPort')
   if (stompDialect && queueOptions.stompPort === undefined && queueOptions.stompWsPort === undefined)
     warn('stompDialect has no effect without stompPort or stompWsPort')
-  // The command opens further ports itself.
-  if (!hasQueues && registryPort === undefined && !command) {
-    const protocols = planned.listeners.map(({ protocol }) => protocol)
-    if (users && !protocols.some(hasLogin)) warn('users has no effect without a listener that has SASL')
-    if (tls && !protocols.some(hasTls)) warn('tls has no effect without a listener that has SSL')
-  }
+  // The command opens further ports itself, and has checked them all.
+  if (!command) checkProtection(planned.listeners, hasQueues || registryPort !== undefined ? {} : secured)
 
   // This comes first, so that the thread of Kafka's ports starts while the queue server does.
   const listening = new Listeners(backend, open, context)
@@ -123,6 +118,23 @@ export async function listen(backend, givenOptions) {
   }
   for (const warning of new Set([...planned.warnings, ...listening.warnings()])) warn(warning)
   return listening
+}
+
+/**
+ * Throws if the first listener can't have the protection that its configs ask for, or if an option protects no port.
+ * @param {import('./kafka/listeners.js').Listener[]} listeners
+ * @param {import('../security/options.js').SecurityOptions} options those that only the listeners can use
+ */
+function checkProtection(listeners, { users, tls }) {
+  const [first] = listeners
+  if (first.isOpen === false) throw new TabmqOptionError('listeners', String(first.warning))
+
+  const protocols = listeners.flatMap(({ isOpen = true, protocol }) => (isOpen ? protocol : []))
+  const closed = listeners.find(({ isOpen }) => isOpen === false)?.warning
+  if (users && !protocols.some(hasLogin))
+    throw new TabmqOptionError('users', `protects no port: ${closed ?? 'no listener has SASL'}`)
+  if (tls && !protocols.some(hasTls))
+    throw new TabmqOptionError('tls', `protects no port: ${closed ?? 'no listener has SSL'}`)
 }
 
 /** @param {string} warning */

@@ -14,6 +14,8 @@ const PATH_LENGTH_MAX = 4096
  * @property {string} target
  * @property {string} [source]
  * @property {string} [content]
+ * @property {string} [volume] the name of a named volume
+ * @property {boolean} [isDurable] the container can write to it, and a new container finds what was written
  */
 
 /**
@@ -32,10 +34,15 @@ export function volumeOf(entry, folder) {
   if (isMapping(entry)) {
     const source = scalarOf(entry.source)
     const target = scalarOf(entry.target)
-    return [{ target, source: entry.type === 'bind' ? pathIn(folder, source) : undefined }]
+    const isWritable = scalarOf(entry.read_only) !== 'true'
+    if (entry.type === 'bind') return [{ target, source: pathIn(folder, source), isDurable: isWritable }]
+    return [{ target, volume: source, isDurable: isWritable && source !== '' && entry.type !== 'tmpfs' }]
   }
-  const [, source = '', target] = /^(?:((?:[A-Za-z]:(?=[\\/].*:\/))?[^:]*):)?(\/[^:]*)/.exec(scalarOf(entry)) ?? []
-  return target ? [{ target, source: /^[.~]|[\\/]/.test(source) ? pathIn(folder, source) : undefined }] : []
+  const [, source = '', target, modes = ''] =
+    /^(?:((?:[A-Za-z]:(?=[\\/].*:\/))?[^:]*):)?(\/[^:]*)(?::(.*))?/.exec(scalarOf(entry)) ?? []
+  const isDurable = source !== '' && !modes.split(',').includes('ro')
+  const origin = /^[.~]|[\\/]/.test(source) ? { source: pathIn(folder, source) } : { volume: source }
+  return target ? [{ target, ...origin, isDurable }] : []
 }
 
 /** Reads the files of one service by the paths that they have in its container. */
@@ -54,6 +61,22 @@ export class ContainerFiles {
   /** The paths in the container at which something is mounted. */
   get targets() {
     return [...this.#mounts.keys()]
+  }
+
+  get mounts() {
+    return [...this.#mounts.values()]
+  }
+
+  /**
+   * The innermost mount that has a path of the container.
+   * @param {string} path
+   * @returns {Mount | undefined}
+   */
+  mountOf(path) {
+    if (path.length > PATH_LENGTH_MAX) return undefined
+    let target = posix.resolve('/', path)
+    while (target !== '/' && !this.#mounts.has(target)) target = posix.dirname(target)
+    return this.#mounts.get(target)
   }
 
   /**

@@ -4,7 +4,7 @@ import { absenceOf, isFile, readText, within } from '../text-files.js'
 import { parseEnvFile } from './env-file.js'
 
 /** Both are in the order in which Compose looks for them. */
-const DEFAULT_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
+export const DEFAULT_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
 const OVERRIDE_NAMES = ['compose', 'docker-compose'].flatMap((name) => [
   `${name}.override.yml`,
   `${name}.override.yaml`,

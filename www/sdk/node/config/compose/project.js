@@ -62,6 +62,11 @@ export function loadProject(files, env) {
   const missingEnvFiles = []
   /** @type {Map<string, ComposeFile | undefined>} */
   const opened = new Map()
+  /**
+   * The named volumes that are in memory.
+   * @type {Set<string>}
+   */
+  const tmpfsVolumes = new Set()
   let includes = 0
 
   /** @param {string} path */
@@ -162,6 +167,9 @@ export function loadProject(files, env) {
         if (declared.size > SERVICES_MAX) throw new Error(`it has more than ${SERVICES_MAX} services`)
       }
 
+      for (const [name, volume] of Object.entries(untagged(untagged(file.root).volumes)))
+        if (untagged(untagged(volume).driver_opts).type === 'tmpfs') tmpfsVolumes.add(name)
+
       const lookupWithoutWarning = { get: (/** @type {string} */ name) => variables.get(name), unset() {} }
       for (const kind of /** @type {const} */ (['configs', 'secrets']))
         for (const [name, value] of Object.entries(untagged(untagged(file.root)[kind]))) {
@@ -179,20 +187,25 @@ export function loadProject(files, env) {
   const folder = dirname(resolve(files[0].path))
   const variables = projectVariables(env, folder, missingEnvFiles)
   const named = files.flatMap(documentsOf).findLast(({ root }) => root.name)?.root.name
-  const project = variables.get('COMPOSE_PROJECT_NAME') || textOf(named, variables) || basename(folder)
-  variables.set('COMPOSE_PROJECT_NAME', project.toLowerCase().replace(/^[\W_]+|[^\w-]/g, ''))
+  const givenName = variables.get('COMPOSE_PROJECT_NAME') || textOf(named, variables)
+  const project = (givenName || basename(folder)).toLowerCase().replace(/^[\W_]+|[^\w-]/g, '')
+  variables.set('COMPOSE_PROJECT_NAME', project)
   // Files mount `$PWD/…`, which Windows does not set.
   if (!variables.has('PWD')) variables.set('PWD', process.cwd())
   add(files, folder, variables)
 
   const services = [...declared].map(([name, { declaration, variables: serviceVariables }]) => {
     const volumeSources = new Set(listOf(declaration.keys.volumes_from).map((entry) => scalarOf(entry).split(':')[0]))
-    const volumes = [...volumeSources, name].flatMap((one) => listOf(declared.get(one)?.declaration.keys.volumes))
+    const volumes = [...volumeSources, name]
+      .flatMap((one) => listOf(declared.get(one)?.declaration.keys.volumes).map(mappingOf))
+      .map((mount) => (tmpfsVolumes.has(scalarOf(mount.volume)) ? { ...mount, isDurable: false } : mount))
     const keys = { ...declaration.keys, volumes }
     const gaps = [...declaration.gaps, ...missingEnvFiles]
     return serviceOf(name, { ...declaration, keys, gaps }, serviceVariables, resources)
   })
   return {
+    /** Empty if the project is named after its folder. */
+    name: givenName && project,
     services,
     profiles: (variables.get('COMPOSE_PROFILES') ?? '').split(',').flatMap((name) => name.trim() || []),
     warnings: [...missingEnvFiles, ...warnings],

@@ -61,16 +61,8 @@ const IGNORED_ELEMENTS = [
  */
 export function activemqService(service, isArtemis, isExposed) {
   const { name, files } = service
-  const paths = files.targets.flatMap((target) => [
-    target,
-    ...['.', 'conf', 'etc'].flatMap((folder) => files.filesIn(posix.join(target, folder))),
-  ])
-  const read = (/** @type {RegExp} */ pattern) =>
-    paths.flatMap((path) => (pattern.test(path) && files.read(path)) || [])
-  const xml = read(/\.xml$/)
-    .filter((text) => /<(\w+:)?(broker|core|transportConnector|authenticationUser)\b/.test(text))
-    .map((text) => text.replace(/<!--.*?(-->|$)/gs, '').replace(/<\w+:/g, '<'))
-    .join('\n')
+  const read = (/** @type {RegExp} */ pattern) => mountedTexts(service, pattern)
+  const xml = xmlOf(service)
 
   const served = connectorsIn(xml)
   const { ports, skippedPorts, warnings } = portsOf(service, served, UNSUPPORTED, [...served.keys()])
@@ -196,7 +188,7 @@ function usersOf({ env, files }, xml, read) {
  * @param {string} tag
  * @returns {Record<string, string | undefined>[]}
  */
-const elementsIn = (xml, tag) =>
+export const elementsIn = (xml, tag) =>
   [...xml.matchAll(new RegExp(`<${tag}\\b([^<>]*)`, 'g'))].map(([, attributes]) =>
     Object.fromEntries(
       [...attributes.matchAll(/\s(\w+)\s*=\s*(["'])(.*?)\2/gs)].map(([, name, , value]) => [
@@ -205,3 +197,26 @@ const elementsIn = (xml, tag) =>
       ]),
     ),
   )
+
+/**
+ * The contents of the mounted files whose paths match.
+ * @param {Service} service
+ * @param {RegExp} pattern
+ */
+const mountedTexts = ({ files }, pattern) =>
+  files.targets
+    .flatMap((target) => [
+      target,
+      ...['.', 'conf', 'etc'].flatMap((folder) => files.filesIn(posix.join(target, folder))),
+    ])
+    .flatMap((path) => (pattern.test(path) && files.read(path)) || [])
+
+/**
+ * The broker's mounted XML files as one text, without comments and prefixes.
+ * @param {Service} service
+ */
+export const xmlOf = (service) =>
+  mountedTexts(service, /\.xml$/)
+    .filter((text) => /<(\w+:)?(broker|core|transportConnector|authenticationUser)\b/.test(text))
+    .map((text) => text.replace(/<!--.*?(-->|$)/gs, '').replace(/<\w+:/g, '<'))
+    .join('\n')

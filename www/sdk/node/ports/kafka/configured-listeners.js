@@ -48,8 +48,10 @@ export function configuredListeners(config, options) {
   const lastId = Math.max(...ids)
   const givenAdvertisedOf = advertise === undefined ? undefined : advertising(advertise, lastId)
   const services = command?.services?.length ? command.services.slice(0, lastId) : undefined
-  // A program that sets `advertise` has chosen its one address.
-  const brokers = (services ?? [{ config: givenAdvertisedOf && !command ? {} : config }]).map((service) =>
+  // A program that sets `advertise` has chosen its one address, but must not lose the protection of the configs.
+  const ignoresConfig =
+    givenAdvertisedOf && !command && listenersOf({ config }, true, options).some(({ demands }) => !demands.unmet.length)
+  const brokers = (services ?? [{ config: ignoresConfig ? {} : config }]).map((service) =>
     listenersOf(service, services !== undefined, options),
   )
 

@@ -35,7 +35,7 @@ export function firstOf(listeners, { port, users, tls, command }) {
     isForThisMachine,
   ])
   const [chosen] = preferred(candidates, [
-    (one) => !command || Boolean(command.insecure) || one.demands.unmet.length === 0,
+    (one) => Boolean(command?.insecure) || one.demands.unmet.length === 0,
     (one) => hasLogin(one.protocol) === wantsLogin,
     (one) => hasTls(one.protocol) === wantsTls,
     (one) => !one.isBetweenBrokers,

@@ -75,8 +75,7 @@ export function listenerAccess(
 
   // Only a compose file can offer other machines a way around the login.
   const isBypass = !login && (hasGivenUsers || (!byBroker[0].addresses && isBesideSasl))
-  // A program that calls `listen` has no `--insecure-ports`, and existing programs rely on such a listener opening.
-  const exposure = { host, insecure: command ? command.insecure : true }
+  const exposure = { host, insecure: command?.insecure, isProgram: !command }
   const accessByBroker = byBroker.map(({ addresses }) =>
     accessTo(
       {

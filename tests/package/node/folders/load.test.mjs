@@ -1,0 +1,47 @@
+// `--load` with a data folder loads its file, or the start fails.
+import assert from 'node:assert/strict'
+import { renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { open, sendTo, tabmq, until } from '../../../support/node.mjs'
+import { refusalOf } from '../cli/refusal.mjs'
+import { scratch, valuesOf } from './folder-tools.mjs'
+
+const ONE = { brokers: 1, config: {} }
+
+test('a folder loads a file once, and refuses one that it can neither load nor remember', async (t) => {
+  const dataDir = scratch(t)
+  const files = scratch(t)
+  const source = await open(t, ONE)
+  for (const name of ['first', 'second']) {
+    await sendTo(source.kafka().producer(), 'orders', name)
+    writeFileSync(join(files, name), await source.snapshot())
+  }
+  const flags = (name) => ['--port', '0', '--profile', 'lab', '--data-dir', dataDir, '--load', join(files, name)]
+  async function started(name) {
+    const { child, printed, closed } = tabmq(t, ...flags(name))
+    await until('the command is ready', () => /^ready$/m.test(printed.out) || assert.equal(child.exitCode, null))
+    child.kill()
+    await closed
+    return printed.out
+  }
+  const CONFLICT = /is not loaded.* topics: orders\. Use a new folder, or leave out --load/
+
+  assert.match(await started('first'), /^loaded .*records: 1/m)
+  assert.match(await refusalOf(t, 2, ...flags('second')), CONFLICT)
+  renameSync(join(files, 'first'), join(files, 'renamed'))
+  assert.match(await started('renamed'), /has loaded .* at an earlier start/)
+
+  const cluster = await open(t, { dataDir, ...ONE })
+  assert.deepEqual((await valuesOf(cluster, 'orders')).map(String), ['first'])
+  await cluster
+    .kafka()
+    .admin()
+    .deleteTopics({ topics: ['orders'] })
+  await cluster.close()
+  assert.match(await started('renamed'), /^loaded .*records: 1/m)
+
+  // An earlier release leaves no note, and neither does a crash just after the load.
+  rmSync(join(dataDir, 'loaded-1.txt'))
+  assert.match(await refusalOf(t, 2, ...flags('renamed')), CONFLICT)
+})

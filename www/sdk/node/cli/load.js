@@ -1,0 +1,92 @@
+// The flag `--load` at a start: it loads its file, unless this data folder has done so before.
+//
+// The folder's file `loaded-1.txt` has a line of JSON for each snapshot, with its digest and its topics. The line is
+// written after the restore. So a crash between the two leads to a refusal, and never to a start without the data.
+import { createHash } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { readText } from '../config/text-files.js'
+import { LOADED_FILE } from '../folder/data-folder.js'
+import { rename } from '../folder/rename.js'
+import { syncFolder } from '../folder/sync.js'
+import { printable, refuse } from './arguments.js'
+
+/** @typedef {Awaited<ReturnType<typeof import('./snapshots.js').snapshotToLoad>>} Snapshot */
+/** @typedef {{ digest: string, topics: string[] }} Loaded */
+
+/** Room for the names of 100,000 topics, in bytes. */
+const FILE_BYTES_MAX = 32 << 20
+
+/**
+ * Resolves with what it has loaded, or with undefined if the folder has the snapshot already.
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {Snapshot} snapshot
+ * @param {{ path: string, folder?: string }} where the snapshot's file, and the data folder
+ */
+export async function loadOnce(cluster, snapshot, { path, folder }) {
+  const digest = digestOf(snapshot)
+  const earlier = folder ? loadedIn(folder) : []
+  const same = earlier.find((one) => one.digest === digest)
+  // If all its topics were deleted since, nothing is left of the snapshot.
+  if (same && (await hasAnyOf(cluster, same.topics))) return undefined
+
+  /** @type {Set<string>} */
+  const topics = new Set()
+  const summary = await snapshot.restore(cluster, { onProgress: ({ topic }) => topics.add(topic) }).catch((error) => {
+    if (!folder || error.why !== 'topicsExist') throw error
+    const conflict = `${path} is not loaded, because the data folder ${folder} already has these topics: ${error.names.join(', ')}`
+    return refuse(`--load: ${printable(conflict)}. Use a new folder, or leave out --load to keep this one's data`, 2)
+  })
+  if (folder) save(folder, [...earlier.filter((one) => one !== same), { digest, topics: [...topics] }])
+  return { summary, topics }
+}
+
+/**
+ * Identifies a snapshot by its contents, whose checksums were verified, so that the file may be renamed.
+ * @param {Snapshot} snapshot
+ */
+function digestOf({ entries }) {
+  const hash = createHash('sha256')
+  for (const [path, { size, crc }] of entries) hash.update(JSON.stringify([path, size, crc]))
+  return hash.digest('hex')
+}
+
+/**
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {string[]} names
+ */
+async function hasAnyOf(cluster, names) {
+  const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
+  const { topics } = await admin.describeTopics().finally(() => admin.disconnect())
+  const existing = new Set(topics.map(({ name }) => name))
+  return names.some((name) => existing.has(name))
+}
+
+/**
+ * A damaged line counts as a snapshot that was not loaded.
+ * @param {string} folder
+ * @returns {Loaded[]}
+ */
+const loadedIn = (folder) =>
+  (readText(join(folder, LOADED_FILE), FILE_BYTES_MAX) ?? '').split('\n').flatMap((line) => {
+    try {
+      const { digest, topics } = JSON.parse(line)
+      return { digest, topics: [...topics] }
+    } catch {
+      return []
+    }
+  })
+
+/**
+ * @param {string} folder
+ * @param {Loaded[]} snapshots
+ */
+function save(folder, snapshots) {
+  const file = join(folder, LOADED_FILE)
+  writeFileSync(`${file}.new`, snapshots.map((one) => `${JSON.stringify(one)}\n`).join(''), {
+    mode: 0o600,
+    flush: true,
+  })
+  rename(`${file}.new`, file)
+  syncFolder(folder)
+}
