@@ -49,6 +49,7 @@ export const stateOf = async (system, name) =>
 export const overwriteRows = (page, rows) =>
   page.evaluate(async (rows) => {
     const request = indexedDB.open('tabmq/playground/services')
+    request.onupgradeneeded = () => request.result.createObjectStore('rows', { keyPath: 'key' })
     await new Promise((resolve, reject) => Object.assign(request, { onsuccess: resolve, onerror: reject }))
 
     const transaction = request.result.transaction('rows', 'readwrite')

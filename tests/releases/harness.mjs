@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'
 import { fromRoot, startSite } from '../support/browser.mjs'
 
-export const RELEASES = ['6da9f85', 'd79f899', '3576a2af', '322de5ff', '75605cbf', '7b325069', '1dd14190']
+export const RELEASES = ['6da9f85', 'd79f899', '3576a2af', '322de5ff', '75605cbf', '7b325069', '1dd14190', '778bca7c']
 
 /**
  * This release and the later ones.

@@ -194,12 +194,10 @@ async function ofUnfinished(page) {
   await becomes(async () => (await system.counts()).waiting > 0, true)
 
   await page.goto(new URL('/pages/blank.html', page.url()).href)
-  const files = { 'local-storage.unfinished.json': await storedIn(page, 'tabmq.clients/playground/kafka') }
-
-  // Up to 0.7.0, localStorage had the handlers' data too.
-  const databases = await page.evaluate(() => indexedDB.databases())
-  if (!databases.some(({ name }) => name === 'tabmq/playground/services')) return files
-  return { ...files, 'services-database.json': `${JSON.stringify(await storedRows(page), null, 2)}\n` }
+  return {
+    'local-storage.unfinished.json': await storedIn(page, 'tabmq.clients/playground/kafka'),
+    'services-database.json': `${JSON.stringify(await storedRows(page), null, 2)}\n`,
+  }
 }
 
 /** @param {Page} page */

@@ -14,25 +14,7 @@ import { becomes, says } from '../support/page.mjs'
  * The shapes of versions that no release has written. With a release, its files take their place.
  * @type {Record<string, (known: Map<string, string[]>) => string[]>}
  */
-const UNRELEASED = {
-  'tabmq.tour 1.1': () => [':string'],
-  'tabmq.clients/playground/kafka 1.5': (known) => withoutHandlerData(known.get('tabmq.clients/playground/kafka 1.4')),
-  'tabmq.clients/playground/rabbitmq 1.5': (known) =>
-    withoutHandlerData(known.get('tabmq.clients/playground/rabbitmq 1.4')),
-  'services-database.json 1': () => [
-    ...[':list', '[]:object', '[].key:list', '[].key[]:string', '[].sequence:number'],
-    ...['[].value:string', '[].value:list', '[].value[]:object', '[].value[].output:string', '[].value[].value:string'],
-    ...[
-      '[].value[].tried:object',
-      '[].value[].tried.at:number',
-      '[].value[].tried.index:number',
-      '[].value[].tried.sendId:string',
-    ],
-  ],
-}
-
-/** @param {string[]} shape of saved services of version 4 */
-const withoutHandlerData = (shape) => [...shape.filter((part) => !/\.(state|outbox)\b/.test(part)), '.revision:number']
+const UNRELEASED = {}
 
 /**
  * The place and type of each part of a JSON value.

@@ -7,7 +7,7 @@ import { since } from '../../../releases/harness.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { services, stateOf, storedRows } from '../../services.mjs'
+import { overwriteRows, services, stateOf, storedRows } from '../../services.mjs'
 import { QueueLog, record } from '../play/client-logs.mjs'
 import { api } from '../queues/queue-tools.mjs'
 
@@ -210,14 +210,22 @@ for (const [version, commit] of Object.entries({ '0.4.0': '322de5ff', '0.5.0': '
     assert.equal(await page.locator('.toast.bad').count(), 0)
   })
 
+const savedBy = async (commit, name) =>
+  JSON.parse(await readFile(fromRoot(`tests/releases/${commit}/files/${name}.json`), 'utf8'))
+
+/** Gives the page's origin the localStorage of a release, and its handlers' database if it has one. */
+async function install(page, commit, values) {
+  if (since('778bca7c').includes(commit)) await overwriteRows(page, await savedBy(commit, 'services-database'))
+  await page.evaluate((values) => void Object.assign(localStorage, values), values)
+}
+
 for (const commit of since('7b325069'))
   test(`a handler that ${commit} has saved goes on with its state, and needs no new consent`, async (t) => {
     const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
     // The page drops the services of a virtual host that is gone.
     await api(page, 'PUT', 'vhosts/play', {})
-    const file = fromRoot(`tests/releases/${commit}/files/local-storage.handlers.json`)
-    const values = JSON.parse(await readFile(file, 'utf8'))
-    await page.evaluate((values) => void Object.assign(localStorage, values), values)
+    const values = await savedBy(commit, 'local-storage.handlers')
+    await install(page, commit, values)
     await page.goto(page.url().replace(/#.*/, '&again#/rabbitmq/play'))
     await ready(page)
     const system = services(page, 'rabbitmq')
@@ -247,9 +255,10 @@ for (const commit of since('7b325069'))
 for (const commit of since('1dd14190'))
   test(`the unstored result and the waiting message that ${commit} has saved come back`, async (t) => {
     const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
-    const file = fromRoot(`tests/releases/${commit}/files/local-storage.unfinished.json`)
-    const values = JSON.parse(await readFile(file, 'utf8'))
-    const [{ origin }] = JSON.parse(values['tabmq.clients/playground/kafka']).services[0].outbox
+    const values = await savedBy(commit, 'local-storage.unfinished')
+    const origin = since('778bca7c').includes(commit)
+      ? (await savedBy(commit, 'services-database')).find(({ key }) => key.includes('outbox')).key.at(-1)
+      : JSON.parse(values['tabmq.clients/playground/kafka']).services[0].outbox[0].origin
     const [{ id, route }] = JSON.parse(values['tabmq.clients/playground/kafka.waiting']).parts
 
     // The brokers get the message that the release's brokers had.
@@ -257,14 +266,14 @@ for (const commit of since('1dd14190'))
     const headers = { tabmq_id: id, tabmq_route: route }
     const messages = [{ partition: Number(partition), timestamp, headers, value: 'order' }]
     await page.evaluate(
-      async ({ topic, messages, values }) => {
+      async ({ topic, messages }) => {
         const configEntries = [{ name: 'retention.ms', value: '-1' }]
         await globalThis.tabmq.admin.createTopics({ topics: [{ topic, numPartitions: 3, configEntries }] })
         await globalThis.tabmq.kafka.producer().send({ topic, messages })
-        Object.assign(localStorage, values)
       },
-      { topic, messages, values },
+      { topic, messages },
     )
+    await install(page, commit, values)
     await page.goto(page.url().replace(/#.*/, '&again#/play'))
     await ready(page)
 
