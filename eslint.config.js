@@ -41,6 +41,7 @@ const SDK_LAYERS = [
   'sasl',
   'kafka',
   'files',
+  'delivery',
   'outbox',
   'remote',
   'waits',

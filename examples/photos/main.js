@@ -28,8 +28,6 @@ uploads.work(({ id, data, signal, progress }) => upload(`/photos/${id}`, data.fi
   concurrency: 3,
   stallTimeout: 30_000,
   pauseOnStatus: [401, 429, 503],
-  waitWhileOffline: true,
-  strictResponses: true,
 })
 
 $('#pictures').disabled = false

@@ -82,11 +82,11 @@ export interface WorkOptions {
    * job's `backoff` (at least 100 ms), which doubles with each pause in a row, up to a minute. Default: none.
    */
   pauseOnStatus?: readonly number[]
-  /** Takes no jobs while the browser is offline. A failure during that time costs no attempt. Default: false. */
+  /** Takes no jobs while the browser is offline, not even those that need no network. Default: false. */
   waitWhileOffline?: boolean
   /**
-   * Judges the handler's result by the rules in docs/browser/outbox.md. A redirect or a page of HTML then fails the
-   * attempt, and most 4xx fail the job at once. Default: false.
+   * A returned 4xx fails the job at once, unless it is 401, 407, 408, 421, 425 or 429, or has a `Retry-After`. A result
+   * of `false` fails the attempt. Default: false.
    */
   strictResponses?: boolean
   /** Closes the worker. */
@@ -104,7 +104,7 @@ export interface Job<Data = unknown> {
   readonly attempt: number
   /**
    * Aborted when the job is cancelled, when the worker loses it, or after its `timeout` or `stallTimeout`. A handler
-   * that ignores it counts as running for up to 10 more seconds.
+   * that ignores it counts as running for up to 10 more seconds, but not after a reset or the cluster's close.
    */
   readonly signal: AbortSignal
   /** Reports a number from 0 to 1 to all open tabs. It is not stored. */
@@ -170,7 +170,7 @@ export interface FailedJob<Data = unknown> {
 
 export interface JobCounts {
   waiting: number
-  /** Those that wait for their `delay` or `backoff`. */
+  /** Those that wait for their `delay` or `backoff`, or for the network. */
   delayed: number
   active: number
   failed: number
@@ -203,8 +203,9 @@ export interface Jobs<Data = unknown, Received = Data> extends AsyncDisposable {
    */
   add(data: Data, options?: AddOptions): Promise<string>
   /**
-   * Starts a worker. An attempt fails if the handler throws, or returns a `Response` with an error status. After a
-   * `RejectError`, the job has failed at once.
+   * Starts a worker. An attempt fails if the handler throws, or returns an error or a response that is no acceptance
+   * (see docs/browser/outbox.md). That costs no attempt while the browser is offline. After a `RejectError`, the job has
+   * failed at once.
    */
   work(handler: (job: Job<Received>) => unknown, options?: WorkOptions): JobWorker
   /** The jobs of all tabs, oldest first. On IndexedDB, their files are not read until you use them. */

@@ -148,7 +148,7 @@ test('a job is uploaded after a retry, and so is the thumbnail that a Web Worker
     const contentOf = (file) =>
       file.type ? createImageBitmap(file).then(({ width, height }) => width + 'x' + height) : file.text()
     const fetch = async (url, { body }) => (console.log(status, await contentOf(body)), new Response('', { status }))
-    ${add.replace('backoff: 1000', 'backoff: 1')}${progress}
+    ${add.replace("'uploads')", "'uploads', { backoff: 1 })")}${progress}
     await new Promise((resolve) => uploads.subscribe(({ failed }) => failed && resolve()))
     console.log(document.title)
     status = 200

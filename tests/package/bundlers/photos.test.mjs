@@ -108,8 +108,6 @@ test('every picture arrives intact, despite reloads and closed tabs offline', OP
   await first.locator('#album img').waitFor()
   await first.evaluate(async () => void (await navigator.serviceWorker.ready))
 
-  const attempts = []
-  context.on('request', (request) => request.method() === 'PUT' && attempts.push(request.url()))
   await setOffline(first, true)
   await choose(first, pictures.slice(1, 4))
   await first.reload()
@@ -128,7 +126,7 @@ test('every picture arrives intact, despite reloads and closed tabs offline', OP
   await becomes(() => second.locator('#uploads li').count(), 7)
   numbers.pop()
   assert.equal((await uploaded()).length, 1)
-  assert.deepEqual(attempts, [], 'with waitWhileOffline, no upload is attempted')
+  assert.match(await second.textContent('#uploads output'), /, 0 failed/)
 
   // The last tab closes in the middle of three uploads.
   await second.evaluate(() => void (XMLHttpRequest.prototype.send = () => {}))

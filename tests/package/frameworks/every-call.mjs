@@ -122,7 +122,7 @@ async function clients({ call, open, walk, state, cluster, kafka }) {
   await table.ready
   assert.equal((await call(table, 'getSnapshot')).rows.get('ann').apples, 2)
   await table.close()
-  await (await open(cluster, 'upstream', { topic: 'outbox', send() {}, retry: { retries: 1 } })).stop()
+  await (await open(cluster, 'upstream', { topic: 'outbox', send: () => true, retry: { retries: 1 } })).stop()
 
   const [host, port] = cluster.bootstrapServers()[0].split(':')
   const socket = await call({ open: cluster.socketFactory() }, 'open', { host, port: Number(port) })

@@ -61,6 +61,7 @@ test('jobs', { timeout: 180_000 }, async (t) => {
       [() => jobs.add(1, { priority: 1 }), /priority.*not an option/],
       [async () => jobs.work(() => {}, { concurrency: 0 }), /concurrency/],
       [() => jobs.remove({ id: 'a' }), /must be a job's id/],
+      [() => jobs.retry('a', { delay: 1000 }), /delay/],
       [() => jobs.clear({ state: 'failed' }), /takes no argument/],
       [() => jobs.cancel(), /must be a job's id/],
       [() => jobs.add(1, { id: 7 }), /id.*a text/],

@@ -16,7 +16,7 @@ const page = () => new Response('<!doctype html><title>Log in</title>', { header
 test('an upload screen', { timeout: 180_000 }, async (t) => {
   const cluster = await open(t, { brokers: 1 })
   const queues = await openQueues(cluster)
-  const warn = t.mock.method(console, 'warn', () => {})
+  t.mock.method(console, 'warn', () => {})
   const restart = () => queues.kill().then(() => queues.start())
   let count = 0
   /** `other` stands for another tab. */
@@ -129,24 +129,29 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
 
   await part('with strictResponses, only an acceptance counts', async (jobs) => {
     const status = (status) => () => new Response('', { status })
-    const answers = { redirected, page, 401: status(401), 413: status(413), false: () => false, 201: status(201) }
+    const answers = { redirected, page, 401: status(401), 404: status(404), false: () => false, 201: status(201) }
     for (const id of Object.keys(answers).sort()) await jobs.add(id, { id, backoff: 1e7 })
     jobs.work(({ id }) => answers[id](), { strictResponses: true })
-    await shows(jobs, '401 delayed 1, 413 failed 1, false delayed 1, page delayed 1, redirected delayed 1')
+    await shows(jobs, '401 delayed 1, 404 failed 1, false delayed 1, page delayed 1, redirected delayed 1')
     const errors = (await jobs.list()).map(({ error }) => String(error)).join('\n')
-    assert.match(errors, /^Error: .*401\nRejectError: .*413\nError: The handler.*false\n.*HTML.*\n.*redirected/)
+    assert.match(errors, /^Error: .*401\nRejectError: .*404\nError: The handler.*false\n.*HTML.*\n.*redirected/)
   })
 
-  await part('without it, a redirect or a page counts as done, with one warning', async (jobs) => {
-    for (const answer of [redirected, page]) {
-      warn.mock.resetCalls()
-      const worker = jobs.work(answer)
-      await Promise.all([jobs.add(1), jobs.add(2)])
-      await shows(jobs, '')
-      await until('it warns', () => warn.mock.callCount() > 0)
-      await worker.close()
-      assert.match(warn.mock.calls.map((call) => call.arguments[0]).join('\n'), /^.*login.*strictResponses$/)
-    }
+  await part('without an option, a job is deleted only if its result shows no failure', async (jobs) => {
+    const status = (status) => new Response(null, { status })
+    const refused = [
+      ...[redirected(), page(), Response.error(), ...[304, 400, 403, 404, 500].map(status)],
+      ...[new Error('no'), { ok: false }, { data: null, error: new Error('no') }, { error: { message: 'no' } }],
+      ...[Promise.all([status(200), status(500)]), Promise.allSettled([status(500)]), [false, status(500)]],
+      { photo: status(201), thumbnail: status(500) },
+      { status: 403, statusText: '', getResponseHeader: () => null },
+      { status: 200, headers: {}, config: { url: '/photos' }, request: { responseURL: 'https://album.example/login' } },
+    ]
+    const done = [undefined, false, [true, false], { url: '/7', error: null }, { check: { status: 404 } }, status(201)]
+    const results = [...refused, ...done]
+    for (const at of results.keys()) await jobs.add(at, { id: `${at}`, backoff: 1e7 })
+    jobs.work(({ data }) => results[data])
+    await shows(jobs, refused.map((_, at) => `${at} delayed 1`).join(', '))
   })
 
   await part('Retry-After counts, and a thrown response or a cause can be read', async (jobs) => {

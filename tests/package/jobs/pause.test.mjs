@@ -201,3 +201,27 @@ test('a handler that never ends gives up its place after any abort', { timeout: 
   await Promise.all(Object.keys(ends).map(check))
   assert.equal(warn.mock.calls.filter((call) => /no longer waits for a handler/.test(call.arguments[0])).length, 4)
 })
+
+test("a reset and the cluster's close don't wait for a handler that never ends", { timeout: 60_000 }, async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
+  const cluster = await open(t, { brokers: 1 })
+  const jobs = await openJobs(cluster, 'stuck')
+  const signals = []
+  const worker = jobs.work(({ signal }) => new Promise(() => signals.push(signal)))
+  for (const [at, end] of [
+    () => cluster.reset(),
+    () => cluster.reset({ keepDefinitions: true }),
+    () => cluster.close(),
+  ].entries()) {
+    await jobs.add(at)
+    await until(`job ${at} runs`, () => signals[at])
+    await end()
+  }
+  await Promise.all([worker.close(), jobs.close()])
+  assert.ok(signals.every(({ aborted }) => aborted))
+  // A worker warns when it has waited for a handler in vain.
+  assert.deepEqual(
+    warn.mock.calls.map((call) => call.arguments[0]),
+    [],
+  )
+})

@@ -69,7 +69,7 @@ test('options of calls', { timeout: 240_000 }, async (t) => {
   }
   async function largestPost(options, topic) {
     const sizes = []
-    await drain(options, topic, 'aaaaa', (records) => void sizes.push(records.length))
+    await drain(options, topic, 'aaaaa', (records) => sizes.push(records.length) > 0)
     return Math.max(...sizes)
   }
   async function postsAtOnce(options, topic) {
@@ -79,6 +79,7 @@ test('options of calls', { timeout: 240_000 }, async (t) => {
       most = Math.max(most, ++running)
       await admin.listTopics()
       running--
+      return true
     })
     return most
   }

@@ -29,8 +29,8 @@ test('a record leaves the topic only when the server has accepted or refused it'
     ['waits', 407],
     ['waits', 511, HTML, PAGE],
     ['waits', 413, { 'retry-after': '60' }],
-    ['dead', 403],
-    ['dead', 413],
+    ...[403, 404, 405, 410, 415, 431].map((status) => /** @type {[string, number]} */ (['waits', status])),
+    ...[400, 409, 413, 422].map((status) => /** @type {[string, number]} */ (['dead', status])),
   ]
   const post = await serve(t, (_, response, path) => {
     const [, status, headers, body = ''] = cases[Number(path.slice(1))] ?? ['', 404]
@@ -56,6 +56,35 @@ test('a record leaves the topic only when the server has accepted or refused it'
     await Promise.all(outcomes),
     cases.map(([outcome]) => outcome),
   )
+})
+
+test('a send that returns nothing or a parsed body stops the outbox of each tab, and loses no record', async (t) => {
+  const logged = t.mock.method(console, 'error', () => {})
+  let status = 500
+  let requests = 0
+  const post = await serve(t, (_, response) => (requests++, response.writeHead(status).end('{"message":"Sorry"}')))
+  const cluster = await quietCluster(t)
+  const sends = [
+    async (records, context) => void (await post('/')(records, context)),
+    async (records, context) => (await post('/')(records, context)).json(),
+  ]
+  const tabs = []
+  for (const send of sends) tabs.push(await cluster.upstream({ topic: 'orders', send, retry: { retries: 0 } }))
+  await sendTo(cluster.kafka().producer(), 'orders', 'two apples')
+
+  await until('both have an error', () => tabs.every((tab) => tab.getSnapshot().error))
+  const admin = cluster.kafka().admin()
+  const members = async () => (await admin.describeGroups(['upstream.orders'])).groups[0].members
+  await until('both have left their group', async () => (await members()).length === 0)
+  for (const { error, isActive, delivered, deadLetters, waiting } of tabs.map((tab) => tab.getSnapshot())) {
+    assert.match(error.message, /must return the server's response, or true.*'orders' has stopped/)
+    assert.deepEqual([isActive, delivered, deadLetters, waiting], [false, 0, 0, 1])
+  }
+  assert.deepEqual([requests, logged.mock.callCount()], [2, 2])
+
+  status = 200
+  const corrected = await cluster.upstream({ topic: 'orders', send: post('/') })
+  await until('the record is delivered', () => corrected.getSnapshot().delivered === 1)
 })
 
 test('a body that never ends does not keep its connection', async (t) => {

@@ -92,10 +92,11 @@ test('healthy keys behind many that hang are sent after the first time-outs, wit
     retry: NEVER,
     async send([{ key }], { signal }) {
       keys.push(key.text())
-      if (key.text().startsWith('good')) return
+      if (key.text().startsWith('good')) return true
       mostRunning = Math.max(mostRunning, ++running)
       await once(signal, 'abort')
       running--
+      return false
     },
   })
 
@@ -141,6 +142,7 @@ test('a record does not wait for the backlog of another partition', async (t) =>
       if (keys.length === 1) await write('fresh', 1, { partition: 1 })
       // This leaves the outbox time to fetch the fresh record.
       if (!keys.includes('fresh 0')) await setTimeout(50)
+      return true
     },
   })
 
@@ -162,6 +164,7 @@ for (const concurrency of [1, 10]) {
         mostCallsInTask = Math.max(mostCallsInTask, callsInTask)
         const end = performance.now() + 10
         while (performance.now() < end);
+        return true
       },
     })
 
@@ -212,7 +215,7 @@ test('a request holds the records of one key, or those without a key', async (t)
   const messages = ['ann', null, 'ben', 'ann', null].map((key, n) => ({ key, value: String(n) }))
   await cluster.kafka().producer().send({ topic, messages })
   const requests = []
-  await cluster.upstream({ topic, send: (records) => void requests.push(records.map(({ value }) => value).join()) })
+  await cluster.upstream({ topic, send: (records) => requests.push(records.map(({ value }) => value).join()) > 0 })
 
   await until('all are sent', () => requests.length === 3)
   assert.deepEqual(requests, ['0,3', '1,4', '2'])

@@ -20,6 +20,7 @@ for (const how of ['deleteTopics', 'reset'])
         send: async (records) => {
           sent += records.map(({ value }) => value.text()).join('')
           if (isLate) await answered
+          return true
         },
       })
       const isDeletedTo = async (offset) => (await admin.fetchTopicOffsets(topic))[0].low === offset
@@ -126,7 +127,7 @@ test('a backlog is fetched about once, however few records may wait', async (t) 
   await cluster.kafka().producer().send({ topic: 'orders', messages })
   const offsets = new Set()
   cluster.on('event', (event) => event.type === 'consumerFetched' && offsets.add(event.offset))
-  const outbox = await cluster.upstream({ topic: 'orders', send: () => {} })
+  const outbox = await cluster.upstream({ topic: 'orders', send: () => true })
   await until('all are delivered', () => outbox.getSnapshot().delivered === 5000)
   assert.ok(offsets.size < 12, `fetched at ${[...offsets]}`)
 })
@@ -139,7 +140,7 @@ test('bytes arrive unchanged or become a dead letter', async (t) => {
   const binary = [{ value: jpeg }, { key: jpeg, value: '' }, { value: '', headers: { type: ['', jpeg] } }]
   await kafka.producer().send({ topic, messages: [...binary, { value: '\ufeff\ufffd' }] })
   const sent = []
-  const outbox = await cluster.upstream({ topic, send: (all) => void sent.push(...JSON.parse(JSON.stringify(all))) })
+  const outbox = await cluster.upstream({ topic, send: (all) => sent.push(...JSON.parse(JSON.stringify(all))) > 0 })
   await until('all are done', () => outbox.getSnapshot().deadLetters === 3 && sent.length === 1)
   assert.equal(sent[0].value, '\ufeff\ufffd')
 
@@ -157,7 +158,7 @@ test('bytes arrive unchanged or become a dead letter', async (t) => {
     topic: outbox.deadLetterTopic,
     retry: { initialRetryTime: 0 },
     send(records) {
-      if (records[0].tries > 0) return void bodies.push(JSON.stringify(records, replacer))
+      if (records[0].tries > 0) return bodies.push(JSON.stringify(records, replacer)) > 0
       for (const { value } of records) value.fill(0)
       return false
     },
@@ -197,6 +198,6 @@ test('bytes also become a dead letter if JSON.stringify has a list of keys', asy
     .kafka()
     .producer()
     .send({ topic, messages: [{ value: Uint8Array.of(0xff) }] })
-  const outbox = await cluster.upstream({ topic, send: (all) => void JSON.stringify(all, ['id', 'value']) })
+  const outbox = await cluster.upstream({ topic, send: (all) => Boolean(JSON.stringify(all, ['id', 'value'])) })
   await until('the record is a dead letter', () => outbox.getSnapshot().deadLetters === 1)
 })

@@ -4,28 +4,29 @@ import { Readable } from 'node:stream'
 import { test } from 'node:test'
 import { runInNewContext } from 'node:vm'
 import { RejectError } from '../../../www/sdk/base/errors.js'
-import { failureOf } from '../../../www/sdk/outbox/answer.js'
+import { judge } from '../../../www/sdk/delivery/answer.js'
+import { WAIT_MAX_MS, waitOf } from '../../../www/sdk/delivery/retry-after.js'
 import { Backlog } from '../../../www/sdk/outbox/backlog.js'
 import { Hold } from '../../../www/sdk/outbox/hold.js'
 import { commitOf, progressOf } from '../../../www/sdk/outbox/progress.js'
-import { WAIT_MAX_MS, waitOf } from '../../../www/sdk/outbox/retry-after.js'
 import { seeded } from '../../support/seeded.mjs'
 
 const HTML = { 'content-type': 'text/html' }
 const PAGE = '\n<!DOCTYPE html><title>Log in</title>'
 const LATER = { 'Retry-After': '7' }
+const POLICY = { name: 'send', isFinal: (status) => [400, 422].includes(status), failsOnFalse: true }
 
 /** @param {() => unknown} send */
 async function outcome(send) {
-  const failure = await failureOf(send, new AbortController().signal)
-  if (!failure) return 'delivered'
-  return failure.error instanceof RejectError ? 'dead' : failure.waitMs ? `after ${failure.waitMs}` : 'again'
+  const verdict = await judge(send, POLICY)
+  if (typeof verdict === 'string') return verdict === 'accepted' ? 'delivered' : verdict
+  return verdict.error instanceof RejectError ? 'dead' : verdict.waitMs ? `after ${verdict.waitMs}` : 'again'
 }
 
-test('only a 2xx is an acceptance, and only a 4xx about the records is a refusal', async () => {
+test('only a 2xx is an acceptance, and only a returned final status is a refusal', async () => {
   for (let status = 0; status < 1000; status++) {
     const isAccepted = status >= 200 && status < 300 && status !== 207
-    const isRefused = status >= 400 && status < 500 && ![401, 407, 408, 421, 425, 429].includes(status)
+    const isRefused = POLICY.isFinal(status)
     const response = { status, ok: status >= 200 && status < 300, headers: new Headers() }
     assert.equal(await outcome(() => response), isAccepted ? 'delivered' : isRefused ? 'dead' : 'again', `${status}`)
     assert.equal(await outcome(() => ({ ...response, redirected: true })), 'again', `${status}, redirected`)
@@ -47,11 +48,18 @@ test('the results of libraries, other realms and plain functions are understood'
   const stream = (/** @type {string} */ text) => Readable.from([Buffer.from(text)])
   const xhr = { status: 429, statusText: '', getResponseHeader: (name) => (name === 'retry-after' ? '7' : null) }
   const [ok, busy, bad] = [200, 503, 400].map((status) => new Response(null, { status }))
+  const cycle = []
+  cycle.push(cycle)
   /** @type {Record<string, unknown[]>} */
   const results = {
+    unknown: [
+      ...[undefined, null, 0, 200, '', 'OK', {}, [], { status: 0 }, { status: 200 }, { status: 'rejected' }, cycle],
+      ...[{ message: 'Internal Server Error' }, { data: { saved: 3 } }, [{ id: 7 }], [ok, undefined]],
+      Promise.allSettled([undefined]),
+    ],
     delivered: [
-      ...[undefined, null, true, 0, '', 'OK', {}, [], { ok: true }, { status: 0 }, { status: 1, ok: true }],
-      ...[{ status: 'queued' }, { status: 'rejected' }, { data: [], error: null, status: 201, statusText: 'Created' }],
+      ...[true, { ok: true }, { status: 1, ok: true }, { data: null, error: null }, { photo: ok, thumbnail: ok }],
+      { data: [], error: null, status: 201, statusText: 'Created' },
       axios('https://shop.example/api/ingest?v=2'),
       axios('https://shop.example/api/', ''),
       axios('https://shop.example/api/ingest', '/ingest', 'https://shop.example/api/'),
@@ -65,6 +73,8 @@ test('the results of libraries, other realms and plain functions are understood'
     again: [
       ...[false, { ok: false }, new TypeError('Failed to fetch'), runInNewContext('new Error("of another realm")')],
       ...[new DOMException('aborted', 'AbortError'), { error: new Error('offline') }, Response.error()],
+      ...[{ data: null, error: { message: 'JWT expired' } }, { error: 'Unauthorized' }, [{ data: null, error: {} }]],
+      ...[{ photo: ok, thumbnail: busy }, { parts: [ok, busy] }, { failure: new Error('no') }, [busy, undefined]],
       { type: 'opaque', status: 0, ok: false },
       { title: 'Service Unavailable', status: 503 },
       { data: undefined, response: busy },
@@ -202,6 +212,14 @@ test('the backlog counts what a consumer will get, in logs with transactions and
 
 test('an error whose message is no text is reported with one', async () => {
   const error = Object.assign(new Error(), { message: Symbol('offline') })
-  const failure = await failureOf(() => Promise.reject(error), new AbortController().signal)
-  assert.equal(failure?.error.message, 'Symbol(offline)')
+  const verdict = await judge(() => Promise.reject(error), POLICY)
+  assert.equal(Object(verdict).error.message, 'Symbol(offline)')
+})
+
+test('HTML that never arrives is no acceptance', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const judged = outcome(() => new Response(new ReadableStream(), { headers: HTML }))
+  await new Promise(setImmediate)
+  t.mock.timers.tick(10_000)
+  assert.equal(await judged, 'again')
 })

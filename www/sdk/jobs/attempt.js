@@ -24,6 +24,8 @@ export class Attempt {
   tag
 
   isCancelled = false
+  /** True once a reset has deleted the job. */
+  isReset = false
   /** True once the attempt's outcome is being reported. */
   isOver = false
 
@@ -61,12 +63,15 @@ export class Attempt {
   /**
    * @param {import('./frames.js').Delivery} delivery
    * @param {number | undefined} resets how often the cluster had been reset when the attempt began
+   * @param {() => boolean} wasOffline tells whether the browser was offline at any time of the attempt
    * @param {(progress: number) => void} report
    */
-  constructor({ id, added, tag }, resets, report) {
+  constructor({ id, added, tag, body }, resets, wasOffline, report) {
     this.id = id
     this.added = added
+    this.bytes = body.length
     this.resets = resets
+    this.wasOffline = wasOffline
     this.tag = tag
     this.#report = report
   }

@@ -1,74 +1,41 @@
 // Decides whether an attempt has failed, and converts its error into the form in which it is stored.
-import { KafkaJSError, RejectError, isRejection, messageOf, tagOf } from '../base/index.js'
-import { HttpResponse, failureOf, waitIn } from '../outbox/index.js'
+import { isRejection, messageOf } from '../base/index.js'
+import { judge } from '../delivery/index.js'
 import { fieldsOf } from './frames.js'
 
 const TEXT_LENGTH_MAX = 4000
 const CAUSES_MAX = 3
-
 /**
- * Why an attempt has failed. `waitMs`: the wait that an HTTP server has asked for with Retry-After.
- * @typedef {object} Failure
- * @property {unknown} error
- * @property {boolean} [isAnswer]
- * @property {number} [status]
- * @property {number} [waitMs]
+ * The 4xx statuses that `strictResponses` retries: Unauthorized, Proxy Authentication Required, Request Timeout,
+ * Misdirected Request, Too Early, Too Many Requests.
  */
+const TEMPORARY_STATUSES = [401, 407, 408, 421, 425, 429]
+
+/** @type {import('../delivery/answer.js').Policy} */
+const DEFAULT_POLICY = { name: 'The handler', isFinal: () => false, failsOnFalse: false }
+/** @type {import('../delivery/answer.js').Policy} */
+const STRICT_POLICY = {
+  ...DEFAULT_POLICY,
+  isFinal: (status) => status >= 400 && status < 500 && !TEMPORARY_STATUSES.includes(status),
+  failsOnFalse: true,
+}
+
+/** @typedef {import('../delivery/answer.js').Failure} Failure */
 /**
  * How an attempt has ended: with a failure, or with the handler's result.
  * @typedef {Failure | { result: unknown }} Outcome
  */
 
 /**
- * Runs the handler, and judges its result by the outbox's rules (outbox/answer.js).
+ * Runs the handler, and judges its result. A job need not call a server, so it is done unless that shows a failure.
  * @param {() => unknown} run
- * @param {AbortSignal} signal
+ * @param {boolean} isStrict the option `strictResponses`
  * @returns {Promise<Outcome>}
  */
-export async function strictOutcome(run, signal) {
+export async function outcomeOf(run, isStrict) {
   let result
-  const failure = await failureOf(async () => (result = await run()), signal, 'The handler').catch(failureOfThrown)
-  if (!failure) return { result }
-  // An error of this bundle's own classes was made by those rules, not by the handler, so it becomes a plain Error.
-  const { error } = failure
-  const isFromRules = isInstance(error, KafkaJSError) && !isInstance(error, RejectError)
-  return isFromRules ? { ...failure, error: new Error(messageOf(error)) } : failure
-}
-
-/**
- * Runs the handler. It has failed if it throws, or returns a Response with an error status.
- * @param {() => unknown} run
- * @returns {Promise<Outcome>}
- */
-export async function plainOutcome(run) {
-  try {
-    const result = await run()
-    return tagOf(result) === 'Response' && Object(result).status >= 400 ? failureOfThrown(result) : { result }
-  } catch (error) {
-    return failureOfThrown(error)
-  }
-}
-
-/** @param {unknown} error */
-function failureOfThrown(error) {
-  const response = safely(() => HttpResponse.of(error))
-  if (!response) return { error }
-  const waitMs = safely(() => waitIn(response))
-  const readable = textOf(error, 'message')
-    ? error
-    : new Error(`The server has responded with status ${response.status}`)
-  return { error: readable, isAnswer: response.status > 0, status: response.status || undefined, waitMs }
-}
-
-/**
- * Turns the outcome into a failure if its result is a response with one of these statuses.
- * @param {Outcome} outcome
- * @param {number[]} statuses
- */
-export function refusedIf(outcome, statuses) {
-  if (statuses.length === 0 || 'error' in outcome) return outcome
-  const status = safely(() => HttpResponse.of(outcome.result)?.status)
-  return status && statuses.includes(status) ? failureOfThrown(outcome.result) : outcome
+  const verdict = await judge(async () => (result = await run()), isStrict ? STRICT_POLICY : DEFAULT_POLICY)
+  return typeof verdict === 'string' ? { result } : verdict
 }
 
 /** @param {unknown} error */
@@ -122,12 +89,6 @@ function deserializeError(
  * @param {string} key
  */
 const textOf = (error, key) => safely(() => String(Object(error)[key] ?? '')) ?? ''
-
-/**
- * @param {unknown} error
- * @param {Function} Class
- */
-const isInstance = (error, Class) => safely(() => error instanceof Class)
 
 /**
  * A handler may throw anything, even a value whose getters throw.

@@ -56,7 +56,7 @@ const LENGTHS_BYTES = 8
 /**
  * One job in a list, as the array that the server sends.
  * @typedef {[added: number, message: number, state: number, progress: string]} Row
- * @typedef {Delivery | { type: 'counts', counts: number[] } | { type: 'cancelled', tag: number }
+ * @typedef {Delivery | { type: 'counts', counts: number[] } | { type: 'cancelled', tag: number } | { type: 'reset' }
  *   | { type: 'claimed', added: number, tag: number } | { type: 'kept', id: string } | ({ type: 'pause' } & Pause)
  *   | { type: 'progress' | 'failed', id: string, note: string }
  *   | { type: 'done', id: string, note: string, status: number | null, body: Uint8Array }} ServerEvent

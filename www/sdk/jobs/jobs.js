@@ -1,6 +1,6 @@
 // The object that `openJobs` returns.
-import { JOBS_LINK, QUEUE_LINK, TabmqOptionError, check, messageOf } from '../base/index.js'
-import { Store } from '../outbox/index.js'
+import { JOBS_LINK, QUEUE_LINK, TabmqOptionError, check, messageOf, refuseOptions } from '../base/index.js'
+import { Store } from '../delivery/index.js'
 import { PIECE_BYTES, persist, randomText } from '../platform/index.js'
 import { CallOrder } from './call-order.js'
 import { Connection } from './connection.js'
@@ -112,8 +112,7 @@ export class Jobs {
     })
     this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
 
-    // The cluster's close has closed the workers. Closing them again would keep Node running for their handlers.
-    const close = () => link.closed.aborted || this.close()
+    const close = () => this.close()
     const onLinkClosed = () => {
       if (!link.isDeleted?.()) return
       this.#setCounts(ZERO_COUNTS)
@@ -219,18 +218,18 @@ export class Jobs {
   }
 
   /** @type {Api['retry']} */
-  retry(id) {
-    return this.#change('retry', id)
+  retry(id, options = undefined) {
+    return this.#change('retry', id, options)
   }
 
   /** @type {Api['remove']} */
-  remove(id) {
-    return this.#change('remove', id)
+  remove(id, options = undefined) {
+    return this.#change('remove', id, options)
   }
 
   /** @type {Api['cancel']} */
-  cancel(id) {
-    return this.#change('cancel', id)
+  cancel(id, options = undefined) {
+    return this.#change('cancel', id, options)
   }
 
   /** @param {unknown} [given] */
@@ -389,9 +388,11 @@ export class Jobs {
   /**
    * @param {'retry' | 'remove' | 'cancel'} op
    * @param {string} id
+   * @param {unknown} options
    */
-  async #change(op, id) {
+  async #change(op, id, options) {
     checked(this.#link, () => {
+      refuseOptions(options)
       if (id === undefined || !ID.check(id)) throw new TabmqOptionError('id', "must be a job's id")
     })
     // A cancel is sent at once, so that its job does not keep running while the files of other jobs are being stored.

@@ -1,6 +1,6 @@
 // The jobs as a list: once, or as a store that follows them.
 import { messageOf } from '../base/index.js'
-import { Store } from '../outbox/index.js'
+import { Store } from '../delivery/index.js'
 import { LostFileError } from '../platform/index.js'
 import { decode } from './data.js'
 import { attemptsIn, errorIn } from './failure.js'

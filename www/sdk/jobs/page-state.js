@@ -1,7 +1,7 @@
 // What a worker needs to know of its page, and what other tabs need to know of it.
 import { busyLockOf } from '../base/index.js'
 
-const WINDOW_EVENTS = ['online', 'offline', 'beforeunload', 'pagehide', 'pageshow']
+const WINDOW_EVENTS = ['beforeunload', 'pagehide', 'pageshow']
 const DOCUMENT_EVENTS = ['freeze', 'resume']
 /** The lock outlasts the last job by this many ms, so that quick jobs don't each take it. */
 const LINGER_MS = 1000
@@ -36,7 +36,7 @@ export class PageState {
     this.#lock = cluster && globalThis.document ? busyLockOf(cluster) : undefined
     this.#listener = (/** @type {Event} */ { type }) => {
       if (type === 'beforeunload') return void (this.undecided = waitOutLeavePrompt())
-      if (!type.endsWith('line')) this.isLeaving = type === 'pagehide' || type === 'freeze'
+      this.isLeaving = type === 'pagehide' || type === 'freeze'
       this.#updateLock()
       changed()
     }

@@ -1,6 +1,6 @@
 // Converts a handler's result into what the `done` event reports.
 import { messageOf } from '../base/index.js'
-import { HttpResponse } from '../outbox/index.js'
+import { HttpResponse } from '../delivery/index.js'
 import { split } from './data.js'
 
 /** @import { Body } from './data.js' */
@@ -24,7 +24,7 @@ const decoder = new TextDecoder()
 export function encodeResult(result) {
   try {
     if (result === undefined) return {}
-    const response = responseIn(result)
+    const response = HttpResponse.ofClient(result)
     if (!response) return { body: encoded(result) }
     const status = response.status >= 0 && response.status < 1000 ? Math.trunc(response.status) : 0
     const reading = jsonOf(Object(result), response).then((json) => (json === undefined ? json : encoded(json)))
@@ -52,15 +52,6 @@ function encoded(result) {
   const bytes = encoder.encode(json)
   if (bytes.length <= BYTES_MAX) return { parts: [bytes], size: bytes.length }
   throw new Error(`result: has ${bytes.length} bytes, but can have at most ${BYTES_MAX} (1 MiB)`)
-}
-
-/**
- * The HTTP response that a value is, or null. A `status` alone is not enough, because a parsed body may have one too.
- * @param {unknown} value
- */
-function responseIn(value) {
-  const { headers, getResponseHeader, request } = Object(value)
-  return headers?.get || getResponseHeader || request ? HttpResponse.of(value) : null
 }
 
 /**

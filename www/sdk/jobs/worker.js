@@ -1,14 +1,15 @@
 // Runs a handler for the jobs that the queue server delivers, and decides what a failure means.
 import { DAY_MS, tagOf } from '../base/index.js'
-import { doubtAbout, isOffline } from '../outbox/index.js'
-import { LostFileError, nextTask, stayAlive, within } from '../platform/index.js'
+import { Network, isOffline } from '../delivery/index.js'
+import { LostFileError, nextTask, within } from '../platform/index.js'
 import { Attempt } from './attempt.js'
 import { Connection } from './connection.js'
 import { decode } from './data.js'
 import { FailureLog } from './failure-log.js'
-import { attemptsIn, failureNote, isFinal, plainOutcome, refusedIf, strictOutcome } from './failure.js'
+import { attemptsIn, failureNote, isFinal, outcomeOf } from './failure.js'
 import { Files } from './files.js'
 import { fieldsOf } from './frames.js'
+import { OfflineWaits, awaitsNetwork } from './offline.js'
 import { checked, storedOptions } from './options.js'
 import { PageState } from './page-state.js'
 import { encodeResult } from './result.js'
@@ -38,6 +39,8 @@ export class JobWorker {
   #connection
   #files
   #page
+  #network
+  #offlineWaits = new OfflineWaits()
   /** False until the handover to this server has settled. */
   #mayTake = false
   /** @type {Set<Attempt>} */
@@ -86,17 +89,22 @@ export class JobWorker {
       heard: (event) => {
         if (event.type === 'job') this.#start(event)
         if (event.type === 'cancelled') this.#cancel(event.tag)
+        if (event.type === 'reset') this.#onReset()
         if (event.type === 'claimed') this.#onClaimed(event)
       },
     })
     this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
     this.#page = new PageState(link.storedAs, () => this.#setLimit())
+    this.#network = new Network(() => this.#setLimit())
+    const unwatchResets = link.onReset?.(() => this.#onReset())
 
-    const close = () => this.#close()
+    const close = () => this.close()
     const signals = [link.closed, options.signal]
     for (const signal of signals) signal?.addEventListener('abort', close)
     this.#unlisten = () => {
       for (const signal of signals) signal?.removeEventListener('abort', close)
+      unwatchResets?.()
+      this.#network.close()
       this.#page.close()
       this.#failures.close()
       closed()
@@ -106,13 +114,6 @@ export class JobWorker {
   }
 
   close() {
-    if (!this.#link.closed.aborted) return this.#close()
-    // Once the cluster is closed, nothing else keeps Node running while a program waits for a handler.
-    const letProcessEnd = stayAlive()
-    return this.#close().finally(letProcessEnd)
-  }
-
-  #close() {
     this.#link.workers?.delete(this)
     this.#closing ??= new Promise((resolve) =>
       this.#running.size > 0 ? (this.#onIdle = () => resolve(null)) : resolve(null),
@@ -135,9 +136,7 @@ export class JobWorker {
     return 'JobWorker'
   }
 
-  /**
-   * True while the page is being left, or is offline with `waitWhileOffline`. A failure is then not the job's fault.
-   */
+  /** True while the page is being left, or is offline with `waitWhileOffline`. */
   get #isLeavingOrOffline() {
     return this.#page.isLeaving || (this.#options.waitWhileOffline && isOffline())
   }
@@ -168,6 +167,15 @@ export class JobWorker {
     }
   }
 
+  /** The jobs are gone, so nothing waits for their handlers. */
+  #onReset() {
+    for (const attempt of this.#running) {
+      attempt.isReset = true
+      attempt.abort(new DOMException('The cluster was reset', 'AbortError'))
+      this.#abandon(attempt)
+    }
+  }
+
   /** @param {Attempt} attempt */
   async #claim(attempt) {
     const { id, added, resets } = attempt
@@ -189,6 +197,7 @@ export class JobWorker {
     const { closed } = this.#link
     const why = closed.aborted ? closed.reason.message : 'The worker has lost its connection to the queue server'
     this.#abort(attempt, new DOMException(why, 'AbortError'))
+    if (closed.aborted) this.#abandon(attempt)
   }
 
   /** @param {number} tag */
@@ -207,13 +216,19 @@ export class JobWorker {
     if (!this.#running.has(attempt)) return
     attempt.overrun ??= setTimeout(() => {
       this.#warnOnce('overrun', `no longer waits for a handler that has ignored its signal for ${OVERRUN_MS} ms`)
-      this.#release(attempt, 0)
-      attempt.tag = 0
-      this.#end(attempt)
+      this.#abandon(attempt)
     }, OVERRUN_MS)
-    // Node may exit once the cluster is closed.
-    if (this.#link.closed.aborted) attempt.overrun.unref?.()
     attempt.abort(reason)
+  }
+
+  /**
+   * Stops waiting for a handler.
+   * @param {Attempt} attempt
+   */
+  #abandon(attempt) {
+    this.#release(attempt, 0)
+    attempt.tag = 0
+    this.#end(attempt)
   }
 
   /**
@@ -246,7 +261,7 @@ export class JobWorker {
       return void this.#tryCall({ op: 'release', tag })
     }
     /** @type {Attempt} */
-    const attempt = new Attempt(delivery, this.#link.resets?.(), (value) =>
+    const attempt = new Attempt(delivery, this.#link.resets?.(), this.#network.track(), (value) =>
       this.#connection.post({ op: 'progress', id, tag: attempt.tag, note: String(value) }),
     )
     let checkedAt = performance.now()
@@ -256,7 +271,7 @@ export class JobWorker {
         checkedAt = performance.now()
         await new Promise((resolve) => nextTask(() => resolve(undefined)))
       }
-      if (!delivery.failure || !(await this.#requeueAfterPause(delivery, attempt))) await this.#run(delivery, attempt)
+      if (!delivery.failure || !(await this.#postpone(delivery, attempt))) await this.#run(delivery, attempt)
       this.#end(attempt)
     })
     this.#running.add(attempt)
@@ -264,15 +279,17 @@ export class JobWorker {
   }
 
   /**
-   * Moves a job that has caused a pause behind the jobs that were added during the pause. Resolves with true if so.
+   * Puts a job back without running it, and resolves with true if so. A job that has caused a pause goes behind those
+   * that were added during the pause, and one that has failed offline waits for the network.
    * @param {Delivery} delivery
    * @param {Attempt} attempt
    */
-  async #requeueAfterPause({ id, failure }, attempt) {
+  async #postpone({ id, failure }, attempt) {
     const { hasPaused, ...note } = fieldsOf(failure)
-    if (!hasPaused) return false
+    if (!hasPaused && !awaitsNetwork(note.offlineAt)) return false
     attempt.isOver = true
-    const reply = await this.#tryCall({ op: 'fail', id, tag: attempt.tag, delay: 0, note: JSON.stringify(note) })
+    const delay = hasPaused ? 0 : this.#offlineWaits.delayFor(attempt.bytes)
+    const reply = await this.#tryCall({ op: 'fail', id, tag: attempt.tag, delay, note: JSON.stringify(note) })
     return (attempt.isOver = Boolean(reply?.ok))
   }
 
@@ -303,8 +320,10 @@ export class JobWorker {
 
     if (attempt.isAborted) return this.#release(attempt, 0)
     const progress = (/** @type {number} */ value) => checked(this.#link, () => attempt.progress(value))
-    const handling = this.#handle(attempt, attempt.withSignal({ id, data, attempt: attemptNumber, progress }))
-    const outcome = refusedIf(await this.#withTimeouts(handling, attempt), this.#options.pauseOnStatus)
+    const job = attempt.withSignal({ id, data, attempt: attemptNumber, progress })
+    const handler = this.#handler
+    const handling = outcomeOf(() => handler(job), this.#options.strictResponses)
+    const outcome = await this.#withTimeouts(handling, attempt)
     await attempt.end()
     attempt.reportProgress()
 
@@ -312,16 +331,6 @@ export class JobWorker {
     else if (attempt.hasSeenAbort) await this.#release(attempt, 0)
     else await this.#finish(delivery, attempt, outcome.result)
     await handling
-  }
-
-  /**
-   * @param {Attempt} attempt
-   * @param {import('../jobs.js').Job} job
-   */
-  #handle(attempt, job) {
-    const handler = this.#handler
-    const run = () => handler(job)
-    return this.#options.strictResponses ? strictOutcome(run, attempt.signal) : plainOutcome(run)
   }
 
   /**
@@ -344,12 +353,6 @@ export class JobWorker {
    * @param {unknown} result
    */
   async #finish({ id, added, files }, attempt, result) {
-    if (!this.#options.strictResponses && tagOf(result) === 'Response' && !this.#warnings.has('doubt'))
-      doubtAbout(result).then((doubt) => {
-        if (doubt)
-          this.#warnOnce('doubt', `has counted a job as done. ${doubt}. To retry such jobs, pass strictResponses`)
-      })
-
     const { note, status, reading, ...rest } = encodeResult(result)
     const body = reading ? await within(QUICK_BODY_MS, reading, Error).catch(() => null) : rest.body
     const done = { op: 'done', id, added, tag: attempt.tag, note, status, isQuiet: body === null }
@@ -379,20 +382,29 @@ export class JobWorker {
    */
   async #fail(attempt, attempts, failure, options) {
     const { error, isAnswer, status = 0, waitMs = 0 } = failure
-    const hasPaused = this.#options.pauseOnStatus.includes(status)
+    const hasPaused = this.#options.pauseOnStatus.includes(status) && !attempt.isReset
     if (hasPaused) this.#tryCall({ op: 'pause', status, delay: waitMs, backoff: options?.backoff })
-    if (!isAnswer && this.#page.undecided && !attempt.isCancelled) await this.#page.undecided
+    const mayRetry = options && !isFinal(error)
+    if (!isAnswer && !attempt.isCancelled) {
+      await this.#page.undecided
+      if (mayRetry && !attempt.isAborted && !attempt.wasOffline()) await this.#offlineWaits.noticed()
+    }
     if (attempt.isLost || attempt.isCancelled) return this.#release(attempt, 0)
 
     let delay
-    if (hasPaused) delay = 0
-    else if (options && !isFinal(error)) {
-      if (this.#isLeavingOrOffline) return this.#release(attempt, 0)
-      const backoff = Math.min(options.backoff * 2 ** Math.min(attempts - 1, 32), DAY_MS)
-      if (attempts < options.attempts) delay = Math.max(backoff, waitMs)
-    }
+    /** @type {ReturnType<typeof failureNote> & { hasPaused?: boolean, offlineAt?: number }} */
+    let note = failureNote(failure, attempts)
+    if (hasPaused) {
+      delay = 0
+      note = { ...note, attempts: attempts - 1, hasPaused }
+    } else if (mayRetry && this.#isLeavingOrOffline) return this.#release(attempt, 0)
+    else if (mayRetry && attempt.wasOffline()) {
+      // Even a response is no proof of a network, because a service worker may have made it.
+      delay = Math.max(isOffline() ? this.#offlineWaits.delayFor(attempt.bytes) : 0, waitMs)
+      note = { ...note, attempts: attempts - 1, offlineAt: Date.now() }
+    } else if (mayRetry && attempts < options.attempts)
+      delay = Math.max(Math.min(options.backoff * 2 ** Math.min(attempts - 1, 32), DAY_MS), waitMs)
 
-    const note = hasPaused ? { ...failureNote(failure, attempts - 1), hasPaused } : failureNote(failure, attempts)
     const reply = await this.#tryCall({
       op: 'fail',
       id: attempt.id,

@@ -9,7 +9,6 @@ import {
   KafkaJSError,
   KafkaJSTimeout,
   NewerStateError,
-  RejectError,
   TabmqOptionError,
   abortSignal,
   anything,
@@ -17,12 +16,13 @@ import {
   check,
   flag,
   func,
+  isRejection,
   topicOf,
   whole,
 } from '../base/index.js'
+import { Network, Store, isOffline, judge } from '../delivery/index.js'
 import { asking, isPersisted, nextTask, persist } from '../platform/index.js'
 import { DeadLetters, letterTopicOf, ratio } from '../kafka/index.js'
-import { failureOf } from './answer.js'
 import { Counter } from './counter.js'
 import { shareError } from './error-channel.js'
 import { Hold } from './hold.js'
@@ -32,13 +32,20 @@ import { Partitions } from './partitions.js'
 import { commitsOf, groupFor } from './progress.js'
 import { copyOf } from './records.js'
 import { Scheduler } from './scheduler.js'
-import { Store } from './store.js'
-import { isOffline, onWake, shareTryNow } from './waking.js'
+import { onReturn, shareTryNow } from './waking.js'
 
 /** After calling `send` for this many ms, the outbox lets the page's other tasks run. */
 const TIME_SLICE_MS = 20
 /** A request that takes this many ms to fail has held up the other keys, just like one that times out. */
 const SLOW_FAILURE_MS = 1000
+/**
+ * The statuses that refuse a record itself: Bad Request, Conflict, Content Too Large, Unprocessable Content. Any other
+ * may be about the session or the endpoint, and would give up all records.
+ */
+const RECORD_REFUSALS = [400, 409, 413, 422]
+
+/** @type {import('../delivery/answer.js').Policy} */
+const POLICY = { name: 'send', isFinal: (status) => RECORD_REFUSALS.includes(status), failsOnFalse: true }
 
 const OPTIONS = {
   topic: anything,
@@ -96,7 +103,9 @@ export class Upstream {
   #hold = new Hold(() => this.#holdChanged(), this.#stopping.signal)
   /** How often the pauses were ended early. */
   #wakes = 0
-  #unwatchWakes = () => {}
+  #network
+  /** True once an error has stopped this outbox. */
+  #hasCrashed = false
   #askOtherTabsToTry = () => {}
   #store = new Store(
     /** @type {State} */ ({
@@ -156,6 +165,7 @@ export class Upstream {
       changed: () => this.#scheduleDispatch(),
       failed: (error, what = 'It is not known yet where to go on') => this.#reportError(what, error),
     })
+    this.#network = new Network(() => isOffline() || this.#wake())
     closed.addEventListener('abort', () => this.#end(), { signal: this.#stopping.signal })
     this.topic = topic
     this.deadLetterTopic = deadLetterTopic
@@ -164,7 +174,6 @@ export class Upstream {
   /** Resolves when this tab sends, or waits to take the place of the one that does. */
   async start() {
     const { signal } = this.#options
-    signal?.throwIfAborted()
     const stop = () => this.stop()
     signal?.addEventListener('abort', stop)
     // The listener is removed by hand. The signal may come from an emulated DOM, whose `addEventListener` accepts no
@@ -201,7 +210,7 @@ export class Upstream {
     await this.#consumer.subscribe({ topic, fromBeginning: true })
     if (this.#stopping.signal.aborted) return
 
-    this.#unwatchWakes = onWake(() => this.#wake())
+    onReturn(() => this.#wake(), this.#stopping.signal)
     this.#askOtherTabsToTry = shareTryNow(`${this.#clusterId} ${topic}`, () => this.#tryNow(), this.#stopping.signal)
     shareError(() => {
       const { isActive, error, failing } = this.getSnapshot()
@@ -239,10 +248,25 @@ export class Upstream {
    */
   #reportError(what, error) {
     if (!(error instanceof NewerStateError)) return this.#log.info(`${what}: ${error.message}`, { error })
-    this.#log.error(error.message, { error })
     this.#partitions.assigned([])
+    this.#crash(error)
+  }
+
+  /**
+   * Stops the outbox, and keeps its records. The error stays in the snapshot.
+   * @param {Error} error
+   */
+  #crash(error) {
+    if (this.#hasCrashed) return
+    this.#log.error(error.message, { error })
     this.#store.set({ error })
+    this.#hasCrashed = true
     this.stop()
+  }
+
+  /** @param {Error | null} error */
+  #showError(error) {
+    if (!this.#hasCrashed) this.#store.set({ error })
   }
 
   /** Sends what may be sent, in a task of its own: a `send` that awaits nothing would never let the page run. */
@@ -314,21 +338,27 @@ export class Upstream {
   async #deliver(undelivered, keyQueue) {
     const records = undelivered.next(keyQueue, this.#options.maxRecords)
     const wakes = this.#wakes
-    const wasOffline = isOffline()
+    const wasOffline = this.#network.track()
     const startedAt = performance.now()
-    const failure = await this.#send(undelivered, records)
+    const verdict = await this.#send(undelivered, records)
     if (undelivered.left.aborted) return
 
-    if (!failure) {
+    if (verdict === 'accepted') {
       undelivered.finish(keyQueue, records.length)
-      this.#store.set({ delivered: this.getSnapshot().delivered + records.length, error: null })
+      this.#store.set({ delivered: this.getSnapshot().delivered + records.length })
+      this.#showError(null)
+    } else if (verdict === 'unknown') {
+      // The request may have worked, so a retry could repeat it for ever.
+      undelivered.failed(records)
+      const stopped = `The outbox of '${this.topic}' has stopped, and keeps its records`
+      this.#crash(new TabmqOptionError('send', `must return the server's response, or true. ${stopped}`))
     } else {
+      const failure = verdict
       const isSlow = failure.error instanceof KafkaJSTimeout || performance.now() - startedAt >= SLOW_FAILURE_MS
       if (isSlow) this.#scheduler.stalled()
       keyQueue.hasFailed = true
 
-      const isOfflineFailure =
-        (wasOffline || isOffline()) && !failure.isAnswer && !(failure.error instanceof RejectError)
+      const isOfflineFailure = wasOffline() && !failure.isAnswer && !isRejection(failure.error)
       if (isOfflineFailure) keyQueue.misses++
       else undelivered.failed(records)
       this.#hold.extend(failure.waitMs ?? 0)
@@ -359,10 +389,10 @@ export class Upstream {
       `Not sent: ${error.message}`,
       details,
     )
-    this.#store.set({ error })
+    this.#showError(error)
     this.#lastError = error
 
-    const isRefused = error instanceof RejectError
+    const isRefused = isRejection(error)
     // A refused request is retried at once, one record at a time, to find the record that the server refuses.
     if (records.length > 1) return !isRefused
     const mustGiveUp = isRefused || tries > (this.#retry.retries ?? Infinity)
@@ -373,10 +403,10 @@ export class Upstream {
   }
 
   /**
-   * Calls the program's function. Resolves with null if the server has accepted the records.
+   * Calls the program's function, and judges its result.
    * @param {Undelivered} undelivered
    * @param {KafkaMessage[]} records
-   * @returns {Promise<import('./answer.js').Failure | null>}
+   * @returns {Promise<import('../delivery/answer.js').Verdict>}
    */
   async #send(undelivered, records) {
     const { send, timeout } = this.#options
@@ -397,7 +427,7 @@ export class Upstream {
       tries: undelivered.triesOf(record),
     }))
     try {
-      return await asking(() => failureOf(() => send(copies, { signal }), signal), signal)
+      return await asking(() => judge(() => send(copies, { signal }), POLICY), signal)
     } catch (error) {
       return { error }
     } finally {
@@ -438,7 +468,7 @@ export class Upstream {
   #end() {
     this.#stopping.abort()
     for (const undelivered of this.#partitions.own.values()) undelivered.wake()
-    this.#unwatchWakes()
+    this.#network.close()
     this.#store.set({ isActive: false })
   }
 

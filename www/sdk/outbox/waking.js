@@ -1,26 +1,16 @@
-// Listens for the events after which a page may reach its server again. Node has no such events, so there the outbox
+// Listens for the events after which a page should try its server again. Node has no such events, so there the outbox
 // relies on its own pauses.
 
 /**
- * True if the browser believes that it has no network. The server may be reachable all the same, behind a VPN or on
- * this machine.
- */
-export const isOffline = () => globalThis.navigator?.onLine === false
-
-/**
- * Calls `wake` when the network is back, and when the user returns to the page.
+ * Calls `wake` when the user returns to the page.
  * @param {() => void} wake
- * @returns {() => void} removes the listeners
+ * @param {AbortSignal} ended
  */
-export function onWake(wake) {
+export function onReturn(wake, ended) {
   const onVisible = () => document.visibilityState === 'visible' && wake()
-  // The listeners are removed by hand, because an emulated DOM accepts only its own signals as the option `signal`.
-  globalThis.addEventListener?.('online', wake)
+  // The listener is removed by hand, because an emulated DOM accepts only its own signals as the option `signal`.
   globalThis.document?.addEventListener('visibilitychange', onVisible)
-  return () => {
-    globalThis.removeEventListener?.('online', wake)
-    globalThis.document?.removeEventListener('visibilitychange', onVisible)
-  }
+  ended.addEventListener('abort', () => globalThis.document?.removeEventListener('visibilitychange', onVisible))
 }
 
 /**

@@ -1,19 +1,38 @@
 // The outbox, which forwards records to another cluster.
 import type { KafkaMessage } from './consumer.js'
 
+/**
+ * What `send` may return: an HTTP response of fetch, XMLHttpRequest or a library, a boolean, an error, a library's
+ * `{ data, error }`, or a list of these. See docs/browser/outbox.md.
+ */
+export type UpstreamResult =
+  | boolean
+  | Error
+  | { status: number }
+  | { statusCode: number | undefined }
+  | { statusCode?: number; headers: object }
+  | { response: { status: number } }
+  | { ok: boolean }
+  | { data: unknown; error: unknown }
+  | { error: object }
+  | { status: 'fulfilled'; value: UpstreamResult }
+  | { status: 'rejected'; reason: unknown }
+  | readonly (UpstreamResult | PromiseLike<UpstreamResult>)[]
+  | ReadonlySet<UpstreamResult | PromiseLike<UpstreamResult>>
+  | ReadonlyMap<unknown, UpstreamResult | PromiseLike<UpstreamResult>>
+
 export interface UpstreamOptions {
   topic: string
   /**
-   * Takes records of one key to the server. If it resolves with an HTTP response, the records are delivered when that
-   * is a 2xx, not redirected, and no page of HTML. Other results count as delivered, except `false` and errors. See
-   * docs/browser/outbox.md.
+   * Takes records of one key to the server, and returns the response, or `true` if the server has accepted them. If it
+   * returns nothing or a parsed body, the outbox keeps its records and stops with an error.
    *
    * Throw a `RejectError` for records that the server will never accept: they become dead letters. After any
    * other error, the records are sent again.
    *
    * `signal` is aborted after `timeout`. Pass it on to `fetch`.
    */
-  send: (records: UpstreamRecord[], context: { signal: AbortSignal }) => unknown
+  send: (records: UpstreamRecord[], context: { signal: AbortSignal }) => UpstreamResult | PromiseLike<UpstreamResult>
   /** Pauses between tries, as in `RetryOptions`, but from 1 s to 5 min. */
   retry?: {
     /** How often a record is sent again before it becomes a dead letter. Default: without a limit. */
@@ -64,7 +83,7 @@ export interface UpstreamState {
   delivered: number
   /** By this tab, since it has called `upstream`. */
   deadLetters: number
-  /** Why this tab's last call of `send` failed; null after a success. */
+  /** Why this tab's last call of `send` failed, or why its outbox has stopped; null after a success. */
   error: Error | null
   /** Until when the server has asked to wait (Retry-After), in ms since the Unix epoch; otherwise null. */
   retryAt: number | null

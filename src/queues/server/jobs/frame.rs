@@ -142,6 +142,8 @@ pub enum Response<'a> {
     Kept {
         id: &'a str,
     },
+    /// A reset has deleted all jobs.
+    Reset,
     Cancelled {
         tag: u64,
     },

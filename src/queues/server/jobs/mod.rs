@@ -223,8 +223,9 @@ impl Connection {
         }
     }
 
-    /// Tells the worker to stop the running jobs that were deleted.
+    /// Tells the worker to stop the running jobs, which a reset has deleted.
     pub fn cancel_deleted(&mut self) {
+        self.send(&Response::Reset);
         self.notices.push(Notice::Cancelled);
     }
 

@@ -3,6 +3,8 @@
 
 /** How much of a body is looked at, in characters. */
 export const BEGINNING = 1024
+/** The longest wait for that beginning, in ms. */
+const BEGINNING_WAIT_MS = 10_000
 /** The time in which the program may begin to read a body, in ms. After that it would only block a connection. */
 const BODY_KEPT_MS = 1000
 
@@ -43,6 +45,15 @@ export class HttpResponse {
     return found ? new HttpResponse(found) : null
   }
 
+  /**
+   * The same, but only for what an HTTP client has made. A parsed body may have a `status` too.
+   * @param {unknown} value
+   */
+  static ofClient(value) {
+    const { headers, getResponseHeader, request } = Object(value)
+    return headers?.get || getResponseHeader || request ? HttpResponse.of(value) : null
+  }
+
   /** @param {ResponseFields} given */
   constructor(given) {
     this.#response = given
@@ -71,11 +82,10 @@ export class HttpResponse {
   }
 
   /**
-   * The beginning of the body; null if the program has read it.
-   * @param {AbortSignal} signal
+   * The beginning of the body; null if the program has read it. Rejects if it does not arrive.
    * @returns {Promise<string | null>}
    */
-  async beginning(signal) {
+  async beginning() {
     const given = this.#response
     // node-fetch has a getter that only warns.
     const data = Object.hasOwn(given, 'data') ? given.data : undefined
@@ -87,10 +97,8 @@ export class HttpResponse {
     const stream = this.#stream
     if (typeof stream.getReader === 'function' && given.clone && !stream.locked) {
       const reader = /** @type {ReadableStream<Uint8Array>} */ (given.clone().body).getReader()
-      const cancel = () => void reader.cancel().catch(() => {})
       // The cancel is deferred: if a clone is cancelled while Node's fetch aborts, fetch has an unhandled rejection.
-      signal.addEventListener('abort', () => setTimeout(cancel))
-      return firstText(() => reader.read()).finally(cancel)
+      return firstText(() => reader.read()).finally(() => setTimeout(() => reader.cancel().catch(() => {})))
     }
 
     if (stream.readableFlowing !== null) return null
@@ -162,7 +170,18 @@ function isAddressOf(address, config) {
 const destroy = (stream) => void stream.on('error', () => {}).destroy()
 
 /** @param {() => Promise<{ done?: boolean, value?: Uint8Array | string }>} next */
-async function firstText(next) {
+function firstText(next) {
+  return new Promise((resolve, reject) => {
+    const late = () => reject(new Error(`The body of the response has not arrived within ${BEGINNING_WAIT_MS} ms`))
+    const timer = setTimeout(late, BEGINNING_WAIT_MS)
+    readBeginning(next)
+      .then(resolve, reject)
+      .finally(() => clearTimeout(timer))
+  })
+}
+
+/** @param {Parameters<typeof firstText>[0]} next */
+async function readBeginning(next) {
   const decoder = new TextDecoder()
   let text = ''
   while (text.length < BEGINNING) {

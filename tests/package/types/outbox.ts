@@ -1,0 +1,28 @@
+// What an outbox's `send` may return.
+import type { Cluster, UpstreamOptions } from 'tabmq'
+
+declare const cluster: Cluster
+declare const request: XMLHttpRequest
+declare const ofLibrary: Promise<{ data: string; error: null } | { data: null; error: { message: string } }>
+const post = (body: unknown) => fetch('/ingest', { method: 'POST', body: JSON.stringify(body) })
+const use = (send: UpstreamOptions['send']) => cluster.upstream({ topic: 'orders', send })
+
+await use(post)
+await use(async (records) => (await post(records)).ok)
+await use((records) => records.map(post))
+await use((records) => Promise.all(records.map(post)))
+await use((records) => Promise.allSettled(records.map(post)))
+await use(() => request)
+await use(() => ofLibrary)
+await use(() => Promise.reject(new Error('offline')))
+
+// @ts-expect-error: it returns nothing
+await use(() => {})
+// @ts-expect-error: it resolves with nothing
+await use(async (records) => void (await post(records)))
+// @ts-expect-error: it resolves with nothing after a failure
+await use((records) => post(records).catch(() => {}))
+// @ts-expect-error: each call resolves with nothing
+await use((records) => Promise.allSettled(records.map(async (record) => void (await post(record)))))
+// @ts-expect-error: a body is no acceptance
+await use(async (records) => (await post(records)).text())

@@ -1,0 +1,197 @@
+// Decides whether a server has accepted a job or an outbox's records, by what the program's function resolves with or
+// throws. In doubt, they count as not accepted: the server can recognize a duplicate by its id, but deleted work is
+// lost. docs/browser/outbox.md has the rules.
+import { RejectError, isRejection, messageOf, tagOf } from '../base/index.js'
+import { BEGINNING, HttpResponse } from './response.js'
+import { waitOf } from './retry-after.js'
+
+/** The 2xx statuses with which captive portals, bot checks and the fallbacks of single-page apps serve their pages. */
+const PAGE_STATUSES = [200, 202, 203]
+const MULTI_STATUS = 207
+/** Express, Flask and PHP call a plain "OK" text/html, so the body decides. */
+const MARKUP = /^\s*<[a-z!?]|<(!doctype|html|head|body|meta|script|form)\b/i
+/** A body of at most this many bytes is not an HTML page. */
+const SHORT_BYTES = 32
+
+/**
+ * Why the work is not accepted.
+ * @typedef {Object} Failure
+ * @property {Error} error a RejectError if it never will be
+ * @property {boolean} [isAnswer] true if a server has answered
+ * @property {number} [status] the status of that answer
+ * @property {number} [waitMs] what the server has asked for with Retry-After
+ */
+
+/**
+ * `unknown`: the result, such as `undefined` or a parsed body, shows neither an acceptance nor a failure.
+ * @typedef {'accepted' | 'unknown' | Failure} Verdict
+ */
+
+/**
+ * What the caller decides for itself.
+ * @typedef {Object} Policy
+ * @property {string} name the name of the program's function, for errors
+ * @property {(status: number) => boolean} isFinal true if no retry can help after this status
+ * @property {boolean} failsOnFalse
+ */
+
+/**
+ * Calls the program's function, and judges its result. Never rejects.
+ * @param {() => unknown} run
+ * @param {Policy} policy
+ * @param {Set<unknown>} [seenLists] a list may contain itself
+ * @returns {Promise<Verdict>}
+ */
+export async function judge(run, policy, seenLists) {
+  try {
+    const result = await run()
+    return isObject(result) ? await judgeObject(result, policy, seenLists) : judgePrimitive(result, policy)
+  } catch (error) {
+    return failureOfThrown(error)
+  }
+}
+
+/**
+ * @param {unknown} result
+ * @param {Policy} policy
+ * @returns {Verdict}
+ */
+function judgePrimitive(result, { name, failsOnFalse }) {
+  if (result === false && failsOnFalse) return { error: new Error(`${name} resolved with false`) }
+  return result === true ? 'accepted' : 'unknown'
+}
+
+/**
+ * @param {Record<string, unknown>} result
+ * @param {Policy} policy
+ * @param {Set<unknown>} seenLists
+ * @returns {Promise<Verdict>}
+ */
+async function judgeObject(result, policy, seenLists = new Set()) {
+  if (isError(result)) return failureOfThrown(result)
+  if (seenLists.has(result)) return 'unknown'
+  if (Array.isArray(result) || result instanceof Set || result instanceof Map)
+    return judgeAll([...result.values()], policy, seenLists.add(result))
+
+  const response = HttpResponse.of(result)
+  if (response) {
+    response.release()
+    const failure = await failureOfResponse(response, policy)
+    if (failure) return failure
+  }
+
+  const { status, ok, error } = result
+  // A result of Promise.allSettled.
+  if (status === 'rejected' && 'reason' in result) return failureOfThrown(result.reason)
+  if (status === 'fulfilled') return judge(() => result.value, policy, seenLists)
+  // Many libraries resolve with `{ data, error }` instead of throwing.
+  if (error && typeof error !== 'function') return failureOfThrown(error)
+  if (ok === false) return { error: new Error(`${policy.name} resolved with ok: false`) }
+  if (response) return 'accepted'
+
+  // An object may name the results of several requests. Its other fields are the program's own data.
+  const fields = tagOf(result) === 'Object' ? Object.values(result).flat() : []
+  const named = fields.filter((field) => isObject(field) && (isError(field) || HttpResponse.ofClient(field)))
+  if (named.length > 0) return judgeAll(named, policy, seenLists)
+  return ok === true || (error === null && 'data' in result) ? 'accepted' : 'unknown'
+}
+
+/**
+ * Judges the results of several requests, which may still be promises. The worst one decides.
+ * @param {unknown[]} results
+ * @param {Policy} policy
+ * @param {Set<unknown>} seenLists
+ * @returns {Promise<Verdict>}
+ */
+async function judgeAll(results, policy, seenLists) {
+  const verdicts = await Promise.all(results.map((one) => judge(() => one, policy, seenLists)))
+  const failures = verdicts.filter((verdict) => typeof verdict !== 'string')
+  if (failures.length > 0) return failures.reduce((worst, one) => (weight(one) > weight(worst) ? one : worst))
+  return verdicts.length > 0 && !verdicts.includes('unknown') ? 'accepted' : 'unknown'
+}
+
+/**
+ * Ranks the failures of one call. The longest wait wins, and a refusal wins only if nothing else has failed.
+ * @param {Failure} failure
+ */
+const weight = ({ error, waitMs = 0 }) => (isRejection(error) ? -1 : waitMs)
+
+/**
+ * @param {HttpResponse} response
+ * @param {Policy} policy
+ * @returns {Promise<Failure | null>}
+ */
+async function failureOfResponse(response, { name, isFinal }) {
+  const { status } = response
+  if (status === 0)
+    return { error: new Error("The answer can't be read (status 0): a network error, a redirect, or mode 'no-cors'") }
+
+  const waitMs = waitIn(response)
+  const failure = (/** @type {string} */ message, isRefusal = false) => ({
+    error: isRefusal ? new RejectError(message) : new Error(message),
+    isAnswer: true,
+    status,
+    waitMs,
+  })
+
+  const answered = describeStatus(response)
+  // After 301, 302 and 303 the request is a GET without its body, and a response does not tell which redirect it was.
+  if (response.isRedirected)
+    return failure(`The request was redirected, perhaps to a login, so the status ${status} is no acceptance`)
+  if (status === MULTI_STATUS) return failure(`${answered}. ${name} must read which parts it has accepted`)
+  if (status >= 200 && status < 300)
+    return (await isPage(response))
+      ? failure(`${answered} with a page of HTML, perhaps of a login or a captive portal, which is no acceptance`)
+      : null
+  return failure(answered, isFinal(status) && waitMs === undefined)
+}
+
+/** @param {HttpResponse} response */
+async function isPage(response) {
+  const isHtml = /^\s*(text\/html|application\/xhtml\+xml)/i.test(response.header('content-type'))
+  if (!isHtml || !PAGE_STATUSES.includes(response.status)) return false
+  const beginning = await response.beginning()
+  if (beginning !== null) return MARKUP.test(beginning) || (beginning.length >= BEGINNING && beginning.trim() === '')
+  return !(Number(response.header('content-length') || NaN) <= SHORT_BYTES)
+}
+
+/**
+ * Turns a thrown value into a failure. It is retried whatever its status, unless it is a RejectError.
+ * @param {unknown} value
+ * @returns {Failure}
+ */
+function failureOfThrown(value) {
+  if (value === undefined || value === null) return { error: new Error('A promise was rejected without a reason') }
+  try {
+    const response = HttpResponse.of(value)
+    response?.release()
+    const httpDetails = response?.status ? { isAnswer: true, status: response.status, waitMs: waitIn(response) } : {}
+    const { name, message } = Object(value)
+    if (isError(value) && typeof message === 'string') return { error: value, ...httpDetails }
+
+    const error = new Error(response && !message ? describeStatus(response) : messageOf(value), { cause: value })
+    return { error: Object.assign(error, typeof name === 'string' && { name }), ...httpDetails }
+  } catch {
+    // A program may throw anything, even a value whose getters throw.
+    return { error: new Error(messageOf(value)) }
+  }
+}
+
+/** @param {HttpResponse} response */
+const waitIn = (response) => waitOf(response.header('retry-after'), response.header('date'))
+
+/** @param {HttpResponse} response */
+const describeStatus = ({ status, statusText }) => `The server answered ${status} ${statusText}`.trim()
+
+/**
+ * @param {unknown} value
+ * @returns {value is Record<string, unknown>}
+ */
+const isObject = (value) => typeof value === 'object' && value !== null
+
+/**
+ * True for an error, also for one from another realm.
+ * @param {unknown} value
+ * @returns {value is Error}
+ */
+const isError = (value) => value instanceof Error || ['Error', 'DOMException'].includes(tagOf(value))
