@@ -204,7 +204,8 @@ impl Queues {
         let Some(queue) = self.queues.get(&id).filter(|queue| queue.is_declared()) else {
             return;
         };
-        let Some(vhost) = self.vhosts.get(&queue.vhost) else {
+        let vhost = self.vhosts.get(&queue.vhost);
+        let Some(vhost) = vhost.filter(|vhost| !super::jobs::holds_jobs(vhost, queue)) else {
             return;
         };
 

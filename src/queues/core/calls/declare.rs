@@ -6,6 +6,7 @@ use super::checks::{
     REPLY_TO, check_new_name, check_owner, clean, detach, exchange_named, locked, not_found,
     queue_named, refuse, unsupported,
 };
+use super::jobs::holds_jobs;
 use crate::access::Access;
 use crate::audit::Place;
 use crate::entry::{Entry, QueueId};
@@ -268,7 +269,9 @@ impl Queues {
             .filter(|_| queue.role != Role::Reply && !queue.is_delay())
         {
             let kind = queue.settings.kind;
-            let policy = Policy::choose(&vhost.policies, kind.target(), &queue.name);
+            // A time to live, a length limit or an expiry would delete jobs.
+            let policy = Policy::choose(&vhost.policies, kind.target(), &queue.name)
+                .filter(|_| !holds_jobs(vhost, queue));
             let chosen = policy.map(|(_, policy)| policy);
             let settings = QueueSettings::new(kind, &queue.spec.arguments, chosen);
 

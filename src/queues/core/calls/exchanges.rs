@@ -297,13 +297,13 @@ impl Queues {
     /// Adds a binding, and returns false if it was there already. See `Router::rank` for `rank`.
     pub(super) fn insert_binding(
         &mut self,
-        vhost: &str,
+        vhost_name: &str,
         source: Name,
         binding: Binding,
         rank: Option<u64>,
     ) -> bool {
         self.topology_changed();
-        let Some(vhost) = self.vhosts.get_mut(vhost) else {
+        let Some(vhost) = self.vhosts.get_mut(vhost_name) else {
             return false;
         };
         let Some(exchange) = vhost.exchanges.get_mut(&source) else {
@@ -320,7 +320,8 @@ impl Queues {
                 .bound_to
                 .entry(binding.destination.clone())
                 .or_default()
-                .insert((source, binding));
+                .insert((source.clone(), binding));
+            self.exempt_jobs_from_policies(vhost_name, &source);
         }
         is_new
     }

@@ -12,6 +12,7 @@ use crate::jms::{VHOST, fields};
 use crate::queue::Queue;
 use crate::session::HeldDelivery;
 use crate::store::Mark;
+use crate::vhost::Vhost;
 use crate::{
     Binding, ConsumerId, ConsumerSpec, Delivery, DeliveryId, Destination, DropReason, Error,
     ExchangeSpec, Message, MessageId, Name, Outcome, QueueSpec, Queues, SessionId, Table, Value,
@@ -174,10 +175,7 @@ impl JobQueue {
             let Some(Queue { name, .. }) = queues.queues.get(&id).map(Box::as_ref) else {
                 continue;
             };
-            if let Some(name) = name
-                .strip_prefix(PREFIX)
-                .or_else(|| name.strip_prefix(FAILED_PREFIX))
-            {
+            if let Some(name) = job_queue_name(name) {
                 changed(name);
             }
         }
@@ -330,11 +328,7 @@ impl JobQueue {
         }
 
         queues.check_publish(self.session, &job)?;
-        if queues.publish_to_queue(self.session, queue, job)? {
-            Ok(())
-        } else {
-            refuse("a policy limits its queue")
-        }
+        queues.publish_to_queue(self.session, queue, job).map(drop)
     }
 
     /// Like `put`, for a job that replaces the message `old`. The caller removes `old` in the same
@@ -576,6 +570,57 @@ impl JobQueue {
         .or_else(unnamed)
         .or_else(|| parts.iter().find_map(leaving))
     }
+}
+
+impl Queues {
+    /// Takes the policies from the queues of jobs that a new binding of this exchange has marked.
+    pub(super) fn exempt_jobs_from_policies(&mut self, vhost: &str, exchange: &str) {
+        let Some(name) = exchange.strip_prefix(PREFIX) else {
+            return;
+        };
+        for prefix in [PREFIX, FAILED_PREFIX] {
+            if let Some(queue) = self.lookup(vhost, &format!("{prefix}{name}")) {
+                self.apply_queue_policy(queue.id);
+            }
+        }
+    }
+}
+
+/// True for a queue of waiting or of failed jobs. The binding that names their format tells it from
+/// an ordinary queue with such a name.
+pub(super) fn holds_jobs(vhost: &Vhost, queue: &Queue) -> bool {
+    job_queue_name(&queue.name)
+        .filter(|_| &*queue.vhost == VHOST)
+        .is_some_and(|name| {
+            let main: Name = format!("{PREFIX}{name}").into();
+            let marker = binding(&main, FORMAT);
+            let bindings = vhost.bound_to.get(&marker.destination);
+            bindings.is_some_and(|all| all.contains(&(main, marker)))
+        })
+}
+
+/// Removes the deadline that a policy has given a stored job in an earlier release. A waiting
+/// message of another client keeps its deadline, which may be its own expiration.
+pub(super) fn without_policy_deadline(vhost: &Vhost, queue: &Queue, entry: Entry) -> Entry {
+    let is_from_policy = entry.deadline != NEVER
+        && !queue.is_delay()
+        && (entry.group != 0 || queue.name.starts_with(FAILED_PREFIX))
+        && holds_jobs(vhost, queue);
+    Entry {
+        deadline: if is_from_policy {
+            NEVER
+        } else {
+            entry.deadline
+        },
+        ..entry
+    }
+}
+
+/// The name of the job queue to which a queue with this name would belong.
+fn job_queue_name(queue: &str) -> Option<&str> {
+    queue
+        .strip_prefix(PREFIX)
+        .or_else(|| queue.strip_prefix(FAILED_PREFIX))
 }
 
 /// Lets the message that replaces `old` keep the job's place in the list.

@@ -4,6 +4,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
 use super::checks::{exchange_named, queue_named};
+use super::jobs::without_policy_deadline;
 use crate::entry::QueueId;
 use crate::queue::{Positions, Queue, Role};
 use crate::settings::{ExchangeSettings, QueueType};
@@ -87,7 +88,8 @@ impl Queues {
                     return false;
                 };
                 if has_content {
-                    queue.add(entry);
+                    let vhost = self.vhosts.get(&queue.vhost);
+                    queue.add(vhost.map_or(entry, |it| without_policy_deadline(it, queue, entry)));
                 } else {
                     self.trace.dropped(queue, entry.message, DropReason::Lost);
                 }
