@@ -15,8 +15,7 @@ pub(crate) const OLD_FRAME_BYTES_MIN: u32 = 4096;
 pub const HEARTBEAT_SECONDS: u16 = 60;
 /// The largest body, unless the host sets another limit. A larger one closes the channel with 406.
 pub const BODY_BYTES_MAX: u64 = 16 << 20;
-/// The most publishes and acknowledged messages in a transaction, which must fit one batch of the
-/// journal. More close the channel with 406.
+/// The most publishes and acknowledged messages in a transaction. More close the channel with 406.
 pub const TRANSACTION_STEPS_MAX: usize = 10_000;
 /// The most bytes in a connection's open transactions and incomplete messages. More close the
 /// connection with 506. It grows with the largest body.

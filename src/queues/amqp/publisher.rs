@@ -3,7 +3,7 @@
 
 use tabmq_queues::faults::Faulted;
 use tabmq_queues::stats::Stat;
-use tabmq_queues::{DeliveryId, Outcome, Queues, SessionId};
+use tabmq_queues::{DeliveryId, Outcome, Queues, SessionId, TransactionStep};
 
 use crate::confirms::Confirms;
 use crate::content::Publish;
@@ -138,16 +138,27 @@ impl Publisher {
         transaction.check_size()
     }
 
-    /// Applies the open transaction: all of it, or nothing if one of its publishes is no longer
-    /// allowed.
+    /// Applies the open transaction: all of it, or nothing if it is too large or one of its
+    /// publishes is no longer allowed.
     pub fn commit(&mut self, queues: &mut Queues, outbox: &mut Outbox) -> Result<(), Exception> {
         let Transaction {
             publishes, acks, ..
         } = self.take_transaction()?;
 
+        let mut messages = Vec::new();
         for publish in &publishes {
-            queues.check_publish(self.session, &publish.clone().into_message()?)?;
+            let message = publish.clone().into_message()?;
+            queues.check_publish(self.session, &message)?;
+            messages.push(message);
         }
+        let session = self.session;
+        let publishing = messages
+            .iter()
+            .map(|it| TransactionStep::Publish(session, it));
+        let settling = acks
+            .iter()
+            .map(|ack| TransactionStep::Settle(session, ack.id));
+        queues.check_transaction(publishing.chain(settling))?;
 
         let acked = acks
             .iter()
@@ -157,7 +168,7 @@ impl Publisher {
             return Ok(());
         }
 
-        queues.atomically(|queues| {
+        queues.transact(|queues| {
             for publish in publishes {
                 self.route(publish, queues, outbox)?;
             }

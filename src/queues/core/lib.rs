@@ -69,6 +69,7 @@ pub use calls::jobs::{Commit, JobQueue, NewJob};
 pub use calls::progress::{Progress, progress};
 pub use calls::separation::Separation;
 pub use calls::termini::Termini;
+pub use calls::transaction::TransactionStep;
 pub use deprecated::{warn_of_global_prefetch, warn_of_transient_queue};
 pub use error::{Error, ErrorKind};
 pub use event::{DeathReason, DropReason, Event};

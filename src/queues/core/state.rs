@@ -136,6 +136,8 @@ pub(crate) struct Confirm {
 pub(crate) struct WorkList {
     /// Queues that may have something to deliver or drop.
     pub dirty: VecDeque<QueueId>,
+    /// True during the steps of a client's transaction. No queue is served then.
+    pub is_in_transaction: bool,
     /// Queues whose dead letters, due messages or selectors wait for the clock to move.
     pub deferred: VecDeque<QueueId>,
     /// The work since the clock last moved: the copies that were made of dead letters and due

@@ -68,6 +68,8 @@ pub(crate) struct Route {
     pub exchanges: Vec<Name>,
     /// The exchanges that add the message to their history.
     pub histories: Vec<Name>,
+    /// The exchanges that have drawn a random number for it.
+    pub draws: Vec<Name>,
 }
 
 impl Route {
@@ -164,7 +166,10 @@ impl Vhost {
         message: &Message,
         ignores_cc: bool,
         Route {
-            queues, histories, ..
+            queues,
+            histories,
+            draws,
+            ..
         }: &mut Route,
         mut go_to: impl FnMut(&'a Name),
     ) {
@@ -199,6 +204,7 @@ impl Vhost {
         if let Some(router) = &exchange.router {
             histories.extend(router.remembers(message).then(|| name.clone()));
             router.route(exchange.bindings.iter(), message, keys, found);
+            draws.extend((is_matched && router.is_random()).then(|| name.clone()));
         } else {
             let key = &message.routing_key;
             let headers = message.properties.headers.as_ref();

@@ -16,8 +16,7 @@ pub const COPIED_BYTES_MAX: usize = 64 << 20;
 pub const OBJECTS_MAX: usize = 10_000;
 /// A larger prefetch counts as this one.
 pub const PREFETCH_MAX: u32 = 100_000;
-/// The most sends and acknowledged messages in a transaction, which must fit one batch of the
-/// journal.
+/// The most sends and acknowledged messages in a transaction.
 pub const TRANSACTION_STEPS_MAX: usize = 10_000;
 /// The most bytes in a connection's open transactions.
 pub const HELD_BYTES_MAX: usize = 128 << 20;

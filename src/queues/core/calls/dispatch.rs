@@ -34,7 +34,9 @@ const UNWRITTEN_BYTES_MAX: usize = 32 << 20;
 impl Queues {
     /// Serves all queues that were touched.
     pub(super) fn run(&mut self) {
-        while let Some(id) = self.work_list.dirty.pop_front() {
+        while !self.work_list.is_in_transaction
+            && let Some(id) = self.work_list.dirty.pop_front()
+        {
             self.serve(id);
         }
     }
@@ -350,7 +352,13 @@ impl Queues {
             return self.discard(id, &entry, DropReason::Died(reason));
         }
 
-        queue.leaving.push_back(LeavingEntry::new(entry, reason));
+        let mut leaving = LeavingEntry::new(entry, reason);
+        // The dead letter is made after the transaction, whose batch therefore records the death.
+        if self.work_list.is_in_transaction {
+            leaving.has_waited = true;
+            self.store.write_death(id, entry, reason);
+        }
+        queue.leaving.push_back(leaving);
         self.work_list.touch(queue);
     }
 

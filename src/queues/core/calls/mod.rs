@@ -40,4 +40,5 @@ mod streams;
 pub(crate) mod termini;
 mod time;
 mod traffic;
+pub(crate) mod transaction;
 mod views;

@@ -197,9 +197,8 @@ impl Queues {
         self.last_published
     }
 
-    /// The records of all that `calls` does are committed together, if they fit one batch: about
-    /// 14,000 entries and acks, whatever the size of the bodies. More are committed in order.
-    /// Appends to streams are not part of it.
+    /// The records of all that `calls` does are committed together if they fit one batch, and
+    /// otherwise in order. A client's transaction needs `transact`.
     pub fn atomically<T>(&mut self, calls: impl FnOnce(&mut Self) -> T) -> T {
         self.store.journal.begin();
         let result = calls(self);

@@ -92,6 +92,17 @@ impl Router {
         }
     }
 
+    pub fn is_random(&self) -> bool {
+        matches!(self, Self::Random { .. })
+    }
+
+    /// Takes back a random exchange's last choice, so that it makes the same one again.
+    pub fn undo_draw(&self) {
+        if let Self::Random { rng, .. } = self {
+            rng.0.fetch_sub(1, Ordering::Relaxed);
+        }
+    }
+
     /// False for an exchange argument that belongs to another type.
     pub fn reads(router: Option<&Self>, argument: &str) -> bool {
         match argument {

@@ -12,6 +12,12 @@ use crate::{MessageId, Record};
 
 /// The most bytes of a batch, with `RECORD_OVERHEAD` for each record.
 const BATCH_BYTES: usize = 900 << 10;
+/// The most bytes in a batch of a *change*: an entry without amendments, or the tombstones of an
+/// entry and of a content's first piece.
+pub(super) const CHANGE_BYTES: usize = 64;
+/// The number of changes that are sure to fit one batch.
+pub(crate) const CHANGES_PER_BATCH: usize = 14_000;
+const _: () = assert!(CHANGES_PER_BATCH * CHANGE_BYTES <= BATCH_BYTES);
 /// Only a group or a single record makes a batch larger than this. Damage costs a whole batch.
 const USUAL_BATCH_BYTES: usize = 256 << 10;
 /// The most tombstones of a transaction that may overtake other records.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::journal::{CommitAction, Mark};
+use super::journal::{CHANGE_BYTES, CommitAction, Mark};
 use super::record::{self, Key, PIECE_BYTES};
 use super::state::{Content, Store, TRANSIENT, UNCOMMITTED};
 use crate::entry::{Entry, QueueId};
@@ -93,6 +93,19 @@ impl Store {
         ) {
             self.write_entry(queue, &Entry { death, ..entry });
         }
+    }
+
+    /// The most changes that settling an entry takes: it is deleted with all pieces of its content,
+    /// or written again with its amendments.
+    pub fn settlement_changes(&mut self, queue: QueueId, id: MessageId) -> usize {
+        let amendment_bytes = self.amendments.get(queue, id).len();
+        let stored = self
+            .contents
+            .get_mut(id.0)
+            .filter(|it| it.offset != TRANSIENT);
+        stored.map_or(0, |content| {
+            (record::pieces(content.bytes) as usize).max(1 + amendment_bytes.div_ceil(CHANGE_BYTES))
+        })
     }
 
     /// The mark for which a delivery of this entry waits.

@@ -19,6 +19,6 @@ mod rewrite;
 mod state;
 
 pub(crate) use amendments::{AMENDED_BYTES_MAX, ANNOTATIONS_MAX};
-pub(crate) use journal::Mark;
+pub(crate) use journal::{CHANGES_PER_BATCH, Mark};
 pub(crate) use load::Loading;
 pub(crate) use state::{Fetched, Store};

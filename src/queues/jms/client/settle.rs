@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use tabmq_queues::faults::{Faulted, REFUSAL};
-use tabmq_queues::{ConnectionId, DeathReason, Outcome, SessionId};
+use tabmq_queues::{ConnectionId, DeathReason, Outcome, SessionId, TransactionStep};
 
 use super::consume::Unacked;
 use super::send::CheckedSend;
@@ -79,10 +79,25 @@ impl Transaction {
         {
             return Some(REFUSAL.to_owned());
         }
-        (!context
-            .queues
-            .has_room(self.sends.iter().flat_map(CheckedSend::copies)))
-        .then(|| Error::no_room().text)
+
+        // Create queues again that were deleted meanwhile, except temporary ones.
+        let copies = || self.sends.iter().flat_map(CheckedSend::copies);
+        copies().for_each(|(to, _)| drop(context.queues.open_destination(to)));
+        if !context.queues.has_room(copies()) {
+            return Some(Error::no_room().text);
+        }
+
+        let sending = copies().map(|(to, it)| TransactionStep::Send(control(connection), to, it));
+        let settling = self.settlements.iter().flat_map(|settlement| {
+            let session = SessionId {
+                connection,
+                number: settlement.consumer,
+            };
+            let deliveries = settlement.messages.iter().filter_map(|(_, it)| it.delivery);
+            deliveries.map(move |id| TransactionStep::Settle(session, id))
+        });
+        let checked = context.queues.check_transaction(sending.chain(settling));
+        checked.err().map(|error| error.text)
     }
 
     pub fn count(&mut self, steps: usize) -> Result<(), Error> {
@@ -225,17 +240,13 @@ impl Client {
         let Transaction {
             sends, settlements, ..
         } = self.take_transaction(name)?;
-        context.queues.atomically(|queues| {
+        context.queues.transact(|queues| {
             let context = &mut Context {
                 queues,
                 now: context.now,
                 broker: context.broker,
             };
             for send in sends {
-                // Create queues again that were deleted meanwhile, except temporary ones.
-                send.to
-                    .iter()
-                    .for_each(|part| drop(context.queues.open_destination(part)));
                 self.route(send, context);
             }
             settlements

@@ -10,6 +10,7 @@ use tabmq_jms::limits::NAME_BYTES_MAX;
 use tabmq_queues::faults::Faulted;
 use tabmq_queues::{
     ConsumerId, Delivery, DeliveryId, Links, Message, Name, Outcome, Queues, SessionId, Table,
+    TransactionStep,
 };
 
 use super::audit::audit_subscribe;
@@ -384,6 +385,13 @@ impl Session {
             }
         }
 
+        let publishing = publishes
+            .iter()
+            .map(|(it, _)| TransactionStep::Publish(self.id, it));
+        let settled = settlements.iter().flat_map(|(ids, _)| ids);
+        let settling = settled.map(|id| TransactionStep::Settle(self.id, *id));
+        queues.check_transaction(publishing.chain(settling))?;
+
         let acks = settlements
             .iter()
             .filter(|(_, outcome)| *outcome == Outcome::Ack);
@@ -391,7 +399,7 @@ impl Session {
             return Ok(());
         }
 
-        queues.atomically(|queues| {
+        queues.transact(|queues| {
             for (ids, outcome) in settlements {
                 queues.settle(self.id, &ids, outcome);
             }

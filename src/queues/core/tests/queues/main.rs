@@ -20,3 +20,4 @@ mod shovels;
 mod shovels_lose_nothing;
 mod streams;
 mod traffic;
+mod transactions;
