@@ -7,9 +7,8 @@ import type { Cluster } from './index.js'
 
 /**
  * Starts the cluster's queue server, or finds it in another tab. Resolves when it has loaded its journal and has
- * imported the definitions. Each call with one cluster gives the same object, until that is closed. Of a later call,
- * only `definitions`, `timeout` and `signal` count. If the queues are closed while a call is pending, it opens them
- * again.
+ * imported the definitions. Each call with one cluster gives the same object, until that is closed. A later call can't
+ * change `cacheBytes`, `wasmUrl` or `workerUrl`. If the queues are closed while a call is pending, it opens them again.
  * @throws TabmqOptionError for wrong options or definitions; TabmqStartError if the server fails or is not ready in
  *   time
  */

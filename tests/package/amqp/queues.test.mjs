@@ -164,6 +164,16 @@ test('a server that runs out of memory starts again with its durable messages, b
   assert.deepEqual(await counts(queues), { orders: 1 })
 })
 
+test('a later openQueues is refused if its options contradict the open queues', async (t) => {
+  const { cluster, queues } = await openShop(t, ONE_BROKER, { cacheBytes: 1 << 20 })
+
+  for (const [option, value] of Object.entries({ cacheBytes: 16 << 20, wasmUrl: 'other.wasm' }))
+    await assert.rejects(openQueues(cluster, { [option]: value, stompDialect: 'rabbitmq' }), { option })
+
+  assert.equal(await openQueues(cluster, { cacheBytes: 1 << 20 }), queues)
+  assert.deepEqual([queues.state, queues.stompDialect], ['running', 'activemq'])
+})
+
 test('cacheBytes decides whether a backlog stays in memory', async (t) => {
   const wasmUrl = await wasmWithMemory(t, 12 << 20)
   async function fill(/** @type {number} */ cacheBytes) {

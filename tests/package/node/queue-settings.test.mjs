@@ -67,7 +67,6 @@ test('each protocol warns on the console of what it ignores, and a reset does no
   const definitions = { ...TEAM, policies, parameters: [{ name: 'an upstream', component: 'federation-upstream' }] }
   const urls = await cluster.listen({ amqpPort: 0, stompPort: 0, openwirePort: 0, definitions })
   await cluster.reset()
-  await openQueues(cluster, { cacheBytes: 1 << 20 })
 
   const { channel } = await client(t, String(urls.amqpUrl))
   await channel.assertQueue('q', { arguments: { 'x-typo': 1 } })
@@ -98,17 +97,7 @@ test('each protocol warns on the console of what it ignores, and a reset does no
   await openWire(String(urls.openwireUrl), `050000000201${consumer.join('')}${'00'.repeat(7)}`)
 
   const expected = [
-    ...[
-      'ha-mode',
-      'an upstream',
-      'cacheBytes',
-      'x-typo',
-      'no-local',
-      'host',
-      'login',
-      '/exchange/',
-      'consumer.dispatchAsync',
-    ],
+    ...['ha-mode', 'an upstream', 'x-typo', 'no-local', 'host', 'login', '/exchange/', 'consumer.dispatchAsync'],
     ...[...Object.keys({ ...ofSubscribe, ...ofSend }), 'requeue', 'maximumPendingMessageLimit', 'retroactive'],
   ]
   await until('the last warning is printed', () => warned().includes('retroactive'))

@@ -1,7 +1,6 @@
-// Activates a server that has loaded a journal which other processes may use too. By then it has fenced its
-// predecessor, so a failure here must not end it, or no server would be left. The definitions were checked before the
-// fence, and a refusal now is only a warning.
-import { TabmqOptionError, TabmqStartError } from '../base/index.js'
+// Activates a server that has loaded a journal which other processes may use too. The definitions were checked before
+// it fenced its predecessor, so they are refused here only if the journal has changed since.
+import { TabmqOptionError, TabmqStartError, flattened } from '../base/index.js'
 import { importing, reasonOf } from './protocol.js'
 import { warnOnce } from './warnings.js'
 
@@ -27,11 +26,20 @@ export async function activate(queues, link, definitions) {
       await new Promise((resolve) => setTimeout(resolve, pause))
       response = await queues.request(importing(definitions))
     }
-    if (response.status >= 300) warn(`not imported: ${reasonOf(response)}`)
-    else for (const sentence of JSON.parse(response.body || '{}').ignored ?? []) warn(`ignored ${sentence}`)
+    if (response.status >= 300) throw link.restored(flattened(importError(response)))
+    for (const sentence of JSON.parse(response.body || '{}').ignored ?? []) warn(`ignored ${sentence}`)
   }
   if (queues.state === 'running' || queues.state === 'blocked') await host?.serve(queues)
 }
+
+/**
+ * The error for definitions that were not imported.
+ * @param {import('./messages.js').ApiResponse} response
+ */
+export const importError = (response) =>
+  response.status === 503
+    ? new TabmqStartError(`The definitions were not imported: ${reasonOf(response)}`)
+    : new TabmqOptionError('definitions', reasonOf(response))
 
 /**
  * The error for a server that has failed while it started. See `Sharing` in src/queues/server.

@@ -20,7 +20,7 @@ import { credentialsOf } from '../sasl/index.js'
 
 /** The maximum length of a request's body, and of definitions, in characters. */
 const BODY_LENGTH_MAX = 32 << 20
-const CACHE_BYTES = 16 << 20
+export const CACHE_BYTES = 16 << 20
 
 /**
  * @template T
@@ -49,7 +49,7 @@ export const stompDialect = oneOf('activemq', 'rabbitmq')
 const COMMON_RULES = {
   definitions,
   stompDialect,
-  cacheBytes: by(whole(1 << 20, 1 << 30), CACHE_BYTES),
+  cacheBytes: whole(1 << 20, 1 << 30),
   timeout: by(whole(100, DAY_MS), 60000),
   signal: abortSignal,
   wasmUrl: url,
@@ -70,14 +70,14 @@ export function checkOptions(given) {
 }
 
 /**
- * The options of a later `openQueues` that come too late for the server.
+ * The first option of a later `openQueues` that contradicts how the queues were opened.
  * @param {Options} first
  * @param {Options} later
  */
-export function lateOptions(first, later) {
+export function contradictingOption(first, later) {
+  const current = { ...first, cacheBytes: first.cacheBytes ?? CACHE_BYTES }
   const names = /** @type {const} */ (['cacheBytes', 'wasmUrl', 'workerUrl'])
-  const given = names.filter((name) => later[name] !== undefined && later[name] !== CACHE_BYTES)
-  return given.filter((name) => String(later[name]) !== String(first[name]))
+  return names.find((name) => later[name] !== undefined && String(later[name]) !== String(current[name]))
 }
 
 /** @param {unknown} given */

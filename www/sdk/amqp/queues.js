@@ -10,10 +10,10 @@ import {
   recordersOf,
 } from '../base/index.js'
 import { asking, closingForMany, stayAlive, storageRule, within } from '../platform/index.js'
-import { activate, startError } from './activation.js'
+import { activate, importError, startError } from './activation.js'
 import { Connections } from './connections.js'
 import { inNextTask } from './next-task.js'
-import { checkRequest, lateOptions } from './options.js'
+import { checkRequest, contradictingOption } from './options.js'
 import { PORTS, importing, reasonOf } from './protocol.js'
 import { loadTimer } from './load-progress.js'
 import { Route } from './route.js'
@@ -65,6 +65,9 @@ export class Queues {
    * @type {Set<string>}
    */
   #definitions = new Set()
+
+  /** True once an `openQueues` call has succeeded. */
+  #hasOpened = false
 
   /** The number of `openQueues` calls that are under way or have succeeded. */
   #openCount = 0
@@ -132,9 +135,12 @@ export class Queues {
     options.signal?.throwIfAborted()
 
     const queues = (link.queues ??= new Queues(link, options))
-    for (const name of lateOptions(queues.#options, options))
-      warnOnce(link, `ignored '${name}' of openQueues. The queues are already open with another value.`)
     const isNode = storageRule.default === 'memory'
+    const late = contradictingOption(queues.#options, isNode ? { ...options, workerUrl: undefined } : options)
+    if (late) {
+      const reason = 'the queues are already open with another value. Pass it to an openQueues that comes first'
+      throw queues.#toPublicError(new TabmqOptionError(late, reason))
+    }
     if (isNode && options.workerUrl) warnOnce(link, "ignored 'workerUrl' of openQueues. It has no effect in Node.")
     link.stompDialect = options.stompDialect ?? link.stompDialect
 
@@ -145,7 +151,7 @@ export class Queues {
       await prepared
       options.signal?.throwIfAborted()
       queues.#checkOpen()
-      queues.#files.isRetried = true
+      queues.#hasOpened = queues.#files.isRetried = true
       return queues
     } catch (error) {
       // An earlier caller has closed them, as the clean-up of an effect does while the effect runs again.
@@ -320,9 +326,7 @@ export class Queues {
   /** @param {string} body */
   async #define(body) {
     const response = await this[DEFINE_QUEUES](body)
-    if (response.status === 503)
-      throw this.#toPublicError(new TabmqStartError(`The definitions were not imported: ${reasonOf(response)}`))
-    if (response.status >= 300) throw this.#toPublicError(new TabmqOptionError('definitions', reasonOf(response)))
+    if (response.status >= 300) throw this.#toPublicError(importError(response))
     const { ignored = [] } = JSON.parse(response.body || '{}')
     for (const sentence of ignored) warnOnce(this.#link, `definitions: ignored ${sentence}`)
   }
@@ -410,13 +414,25 @@ export class Queues {
     const isActive = state === 'running' || state === 'blocked'
     if (isActive && wasLoading) {
       const definitions = sharing.isStandby || !sharing.hasStarted ? this.#options.definitions : undefined
-      // It rejects only if the queues are closed meanwhile.
-      this.#activation = activate(this, this.#link, definitions).catch(() => {})
+      const activation = (this.#activation = activate(this, this.#link, definitions))
+      activation.catch((error) => this.#activation === activation && this.#failTakeover(error))
     }
 
     sharing.hasStarted ||= isActive || state === 'standby'
     if (state === 'standby' || (state === 'loading' && sharing.isStandby)) this.#stopWaiting ??= stayAlive()
     else this.#stopWaiting = void this.#stopWaiting?.()
+  }
+
+  /**
+   * Ends a standby that has taken over and can't import its definitions. Before `openQueues` has resolved, that call
+   * rejects instead.
+   * @param {Error} error
+   */
+  async #failTakeover({ message }) {
+    const isActive = this.state === 'running' || this.state === 'blocked'
+    if (!isActive || !this.#hasOpened || this.#closing) return
+    await this.#route.call({ type: 'kill' })
+    if (!this.#closing) this.#setState({ state: 'failed', reason: message })
   }
 
   /**

@@ -4,6 +4,7 @@ import { QUEUES_VERSION, otherScript } from '../base/index.js'
 import { stayAlive } from '../platform/index.js'
 import { TAKING } from './load-progress.js'
 import { unavailable } from './protocol.js'
+import { CACHE_BYTES } from './options.js'
 import { warnOnce } from './warnings.js'
 
 /** The time in which a worker must end its server before it is terminated, in ms. */
@@ -78,7 +79,7 @@ export class ServerWorker {
   }
 
   /** @param {Settings} settings */
-  async #start({ files, cacheBytes }) {
+  async #start({ files, cacheBytes = CACHE_BYTES }) {
     const starting = files.take()
     this.ended.then(async ({ cause }) => this.#release(await starting, files, cause)).catch(() => {})
     const [module, worker] = await Promise.all([files.module(), starting])

@@ -168,6 +168,19 @@ test('openQueues with standby waits, takes over, and waits again', async (t) => 
   assert.deepEqual(await drain(await channelOf(t, third), 'orders'), ['one'])
 })
 
+test('a standby fails if it takes over and its definitions are refused', async (t) => {
+  const { journal } = await journalOf(t)
+  const first = await queuesOn(t, { journal, definitions: { vhosts: [{ name: 'shop' }] } })
+  const second = await queuesOn(t, { journal, standby: true, definitions: { queues: [{ name: 'q', vhost: 'shop' }] } })
+  assert.equal((await first.api('DELETE', '/api/vhosts/shop')).status, 204)
+
+  await first.close()
+
+  await until('the standby has failed', () => second.state === 'failed')
+  assert.match(String(second.reason), /^definitions: .*there is no virtual host 'shop'/)
+  await assert.rejects(channelOf(t, second), HUNG_UP)
+})
+
 test('a standby takes over from a process whose main thread hangs', async (t) => {
   const { journal } = await journalOf(t)
   const program = `
