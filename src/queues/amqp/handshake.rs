@@ -62,6 +62,7 @@ pub fn start(version: RabbitMqVersion) -> Method {
         ("information", Value::text(information)),
         ("platform", Value::text("Rust")),
         ("product", Value::text("RabbitMQ")),
+        (tabmq_queues::BROWSE_PROPERTY, Value::Bool(true)),
         ("version", Value::text(version.release())),
     ];
     Method::ConnectionStart {

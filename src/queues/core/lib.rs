@@ -61,6 +61,7 @@ mod warnings;
 
 pub use access::{Permission, PortUsers, User};
 pub use calls::advance::Advancing;
+pub use calls::browse::BROWSE_PROPERTY;
 pub use calls::emptying::{delete_all_messages, note_emptied_topic};
 pub use calls::jms::separation::JmsSeparation;
 pub use calls::job_list::JobRow;

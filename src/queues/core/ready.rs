@@ -38,6 +38,14 @@ impl BackPosition {
     }
 }
 
+/// How far a browser has come. It stays valid while entries come and go.
+#[derive(Debug, Clone)]
+pub(crate) struct Cursor {
+    /// The lowest id that it has not passed, by level.
+    from: SortedMap<u8, u64>,
+    high_turns: Option<u8>,
+}
+
 impl Ready {
     pub fn new(shares_turns: bool) -> Self {
         Self {
@@ -98,12 +106,7 @@ impl Ready {
                 }
                 _ => entries.first().copied(),
             });
-        let mut heads = heads.filter(|entry| may_take(entry));
-        if self.high_turns == Some(2) {
-            heads.next()
-        } else {
-            heads.next_back()
-        }
+        next_turn(self.high_turns, heads.filter(|entry| may_take(entry)))
     }
 
     pub fn remove(&mut self, level: u8, message: MessageId) -> Option<Entry> {
@@ -138,6 +141,29 @@ impl Ready {
             high_turns = after_turn(high_turns, &entry);
             Some(entry)
         })
+    }
+
+    /// A cursor before the first entry.
+    pub fn cursor(&self) -> Cursor {
+        Cursor {
+            from: SortedMap::new(),
+            high_turns: self.high_turns,
+        }
+    }
+
+    /// Moves a cursor past the next entry, chosen as by `first`. An entry that has gone to the back
+    /// comes at the position of its id.
+    pub fn advance(&self, cursor: &mut Cursor, may_take: impl Fn(&Entry) -> bool) -> Option<Entry> {
+        let heads = self.levels.iter().filter_map(|(level, entries)| {
+            let from = cursor.from.get(level).copied().unwrap_or(0);
+            let back = self.back.iter_from(from).next().filter(|_| *level == 0);
+            let both = entries.iter_from(from).next().into_iter().chain(back);
+            both.min_by_key(|entry| entry.message)
+        });
+        let entry = next_turn(cursor.high_turns, heads.filter(|entry| may_take(entry)))?;
+        cursor.from.insert(entry.level, entry.message.0 + 1);
+        cursor.high_turns = after_turn(cursor.high_turns, &entry);
+        Some(entry)
     }
 
     fn iter_level(&self, level: u8) -> impl Iterator<Item = Entry> {
@@ -178,6 +204,18 @@ impl Ready {
             .into_values()
             .rev()
             .flat_map(|mut level| level.drain())
+    }
+}
+
+/// Chooses among the levels' heads, which come lowest level first.
+fn next_turn(
+    high_turns: Option<u8>,
+    mut heads: impl DoubleEndedIterator<Item = Entry>,
+) -> Option<Entry> {
+    if high_turns == Some(2) {
+        heads.next()
+    } else {
+        heads.next_back()
     }
 }
 

@@ -10,6 +10,7 @@ use crate::entry::{Entry, NEVER, QueueId};
 use crate::id_map::{IdMap, Keyed};
 use crate::jms::fields;
 use crate::mutation::{Mutation, mutated};
+use crate::ready::Cursor;
 use crate::search::Search;
 use crate::stats::{Meter, SessionMode, Tuning};
 use crate::store::Mark;
@@ -208,6 +209,8 @@ pub(crate) struct Session {
     pub is_cut: bool,
     pub consumers: BTreeSet<ConsumerId>,
     pub reply_queue: Option<Name>,
+    /// The queue that its gets browse, and how far they have come.
+    pub cursor: Option<Box<(QueueId, Cursor)>>,
     pub held: IdMap<HeldDelivery>,
     /// The number of deliveries in `held` that count towards `prefetch`.
     pub limited: u32,
@@ -263,6 +266,7 @@ impl Session {
             is_cut: false,
             consumers: BTreeSet::new(),
             reply_queue: None,
+            cursor: None,
             held: IdMap::default(),
             limited: 0,
             prefetch: 0,

@@ -1,23 +1,19 @@
-//! Consumers, gets and browsing.
+//! Consumers and gets.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 
 use super::checks::{REPLY_TO, detach, refuse, unsupported};
-use super::dispatch::outgoing;
 use crate::entry::QueueId;
 use crate::queue::{LastReader, Queue, Role};
-use crate::session::{Consumer, ConsumerKind, PendingOutput, Session};
+use crate::session::{Consumer, ConsumerKind, Session};
 use crate::settings::{ConsumerSettings, QueueType};
 use crate::stats::Stat;
 use crate::{
-    Client, ConsumerId, ConsumerSpec, Error, ErrorKind, QueueSpec, Queues, ReaderId, SessionId,
-    TopicRequest,
+    BROWSE_PROPERTY, Client, ConsumerId, ConsumerSpec, Error, ErrorKind, QueueSpec, Queues,
+    ReaderId, SessionId, TopicRequest, Value,
 };
-
-/// The most messages of one browse.
-const BROWSE_MAX: u32 = 10_000;
 
 impl Queues {
     /// Adds a consumer, also of `amq.rabbitmq.reply-to`. It gets nothing until `start`, so that a
@@ -95,7 +91,8 @@ impl Queues {
         Ok(())
     }
 
-    /// Takes a queue's next message. True if an `Output::Delivery` without a consumer will follow.
+    /// Takes a queue's next message, or only shows it to a client with `BROWSE_PROPERTY`. True if
+    /// an `Output::Delivery` without a consumer will follow.
     pub fn get(&mut self, session: SessionId, queue: &str, no_ack: bool) -> Result<bool, Error> {
         let queue = self.readable(session, queue)?;
         let resource = queue.resource();
@@ -103,6 +100,10 @@ impl Queues {
             return unsupported(format!(
                 "basic.get not supported by stream queues {resource}"
             ));
+        }
+        let properties = &self.scope(session)?.0.client.properties;
+        if properties.get(BROWSE_PROPERTY) == Some(&Value::Bool(true)) {
+            return Ok(self.browse_next(session, queue.id));
         }
         if queue.is_quorum() && queue.settings.single_active {
             return Err(ErrorKind::Locked.because(format!(
@@ -155,47 +156,6 @@ impl Queues {
         }
         self.run();
         Ok(entry.is_some())
-    }
-
-    /// Shows ready messages, at most 10,000, and changes nothing. Returns how many
-    /// `Output::Delivery` without a consumer will follow.
-    pub fn browse(
-        &mut self,
-        session: SessionId,
-        queue: &str,
-        skip: u64,
-        count: u32,
-    ) -> Result<u32, Error> {
-        let queue = self.readable(session, queue)?;
-        if queue.topic().is_some() {
-            return unsupported(format!(
-                "browsing not supported by stream queues {}",
-                queue.resource()
-            ));
-        }
-
-        let id = queue.id;
-        let (Some(queue), Some(state)) = (self.queues.get(&id), self.sessions.get_mut(&session))
-        else {
-            return Ok(0);
-        };
-
-        let entries = queue
-            .ready
-            .iter()
-            .skip(usize::try_from(skip).unwrap_or(usize::MAX));
-        let mut shown = 0;
-        for entry in entries.take(count.min(BROWSE_MAX) as usize) {
-            if !self.store.can_deliver(&entry) {
-                continue;
-            }
-            shown += 1;
-            let remaining = queue.ready.len() - skip - u64::from(shown);
-            let outgoing = outgoing(&mut self.store, queue, &entry, remaining);
-            self.work_list
-                .send(session, state, PendingOutput::Delivery(outgoing));
-        }
-        Ok(shown)
     }
 
     fn add_reply_queue(

@@ -7,6 +7,7 @@
 pub(crate) mod advance;
 mod at_least_once;
 mod audit;
+pub(crate) mod browse;
 mod checks;
 mod connections;
 mod consume;

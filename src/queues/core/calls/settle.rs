@@ -67,6 +67,19 @@ impl Queues {
         self.track_writes(session, before);
     }
 
+    /// Returns all that a session holds to its position, for an operator who has only looked at it.
+    /// That does not count towards a delivery limit.
+    pub fn put_back(&mut self, session: SessionId) {
+        let all = self.sessions.get(&session).into_iter();
+        for delivery in Vec::from_iter(all.flat_map(|it| it.held.iter()).map(|held| held.id)) {
+            if let Some(held) = self.take_delivery(session, delivery) {
+                self.record_settlement(session, &held, Outcome::Requeue);
+                self.requeue(held.queue, held.message, false);
+            }
+        }
+        self.run();
+    }
+
     /// Ends a session's hold on a delivery, which frees one of its consumer's prefetch slots. The
     /// entry is still among its queue's held ones.
     pub(super) fn take_delivery(

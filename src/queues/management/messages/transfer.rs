@@ -218,7 +218,10 @@ impl Transfer {
             (Self::Get(get), Output::Barrier(_)) => {
                 // An error means that the queue was deleted meanwhile.
                 if !get.ask(session, queues).unwrap_or(false) {
-                    queues.settle(session, &get.held, get.outcome);
+                    match get.outcome {
+                        Outcome::Requeue => queues.put_back(session),
+                        outcome => queues.settle(session, &get.held, outcome),
+                    }
                     return Some(get.list.response());
                 }
                 queues.barrier(session, false);
@@ -228,6 +231,7 @@ impl Transfer {
             }
             (Self::Retry(retry), Output::Barrier(_)) => {
                 if !retry.ask(session, queues).unwrap_or(false) {
+                    queues.put_back(session);
                     let left = queues
                         .queue(&retry.vhost, &retry.queue)
                         .map_or(0, |it| it.ready + it.unacked);

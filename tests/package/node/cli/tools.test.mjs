@@ -37,7 +37,7 @@ test('the console tools', async (t) => {
   await t.test('stop at a bad line, keep bytes in a pipe, and escape them for a terminal', async () => {
     const input = Buffer.from('h:\x1b[2J\t\x7f\xff\xff\xff\xff\xff\xff\xff=\x9b\x00\nbad\nh:1\ta=b\n', 'latin1')
     const parsing = '--property parse.key=true --reader-property parse.headers=true --property key.separator=='
-    const { err } = await run(`produce --topic raw ${parsing} --property odd=1 ${at}`, { input, status: 1 })
+    const { err } = await run(`produce --topic raw ${parsing} --producer-property odd=1 ${at}`, { input, status: 1 })
     assert.match(err, /no effect here: odd\n.*Line 2 is invalid: .*Line 1 was sent/)
     const { out } = await run(`consume --topic raw --partition 0 --offset 0 --max-messages 1 --json ${at}`)
     await run(`produce --topic copy --json ${at}`, { input: out })
@@ -76,13 +76,16 @@ test('the console tools', async (t) => {
   await t.test('send to a queue, and remove only what was printed', async () => {
     const queues = `queues --url ${addresses.amqpUrl}`
     await run(`${queues} --send jobs --create`, { input: 'a\nb\nc\n' })
-    await run(`${queues} --read jobs`, { isUnread: true })
-    assert.equal((await run(`${queues} --read jobs --max-messages 2`)).out, 'a\nb\n')
+    await run(`${queues} --read jobs --remove`, { isUnread: true })
+    assert.equal((await run(`${queues} --read jobs --remove --max-messages 2`)).out, 'a\nb\n')
     assert.match((await run(`queues --management-url ${addresses.managementUrl}`)).out, /^jobs +\/ +classic +1 +0 +0$/m)
   })
 
   await t.test('explain a wrong flag and a missing cluster', async () => {
     assert.match((await run(`topics --partitions 3 ${at}`, { status: 2 })).err, /needs --create or --alter/)
+    const misspelt = await run(`produce --topic none --property parse.keys=true ${at}`, { input: 'k\tv', status: 2 })
+    assert.match(misspelt.err, /no effect here: parse.keys/)
+    assert.ok(!(await cluster.kafka().admin().listTopics()).includes('none'))
     await run(`groups --reset-offsets --group g --topic work --to-datetime 2026-02-30T00:00:00 ${at}`, { status: 2 })
     const { err } = await run(`topics --bootstrap-server 127.0.0.1:${await freePorts(1)}`, { status: 1 })
     assert.match(err, /ECONNREFUSED.*Start a cluster/)

@@ -13,7 +13,7 @@ import { checked, fileOf, wrong } from './usage.js'
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 
 /**
- * Connects to Kafka. The tool must have read its own properties already, because this warns of the unused ones.
+ * Connects to Kafka. The tool must have read its own properties already, because this reports the unused ones.
  * @param {{ user?: string, mechanism?: string, tls?: boolean, ca?: string }} values
  * @param {Properties} properties
  */
@@ -29,7 +29,7 @@ export async function connect(values, properties, clientId = 'tabmq-admin') {
     clientId: properties.text('client.id') ?? clientId,
     requestTimeout: properties.integer('request.timeout.ms'),
   }
-  properties.warnOfUnused()
+  properties.checkUnused()
 
   /**
    * Prints the client's log, except for a consumer's crash, which the tool reports itself.

@@ -39,7 +39,7 @@ const registry = single(
 )
 const maxMessages = single('N', 'Ends after this many messages.')
 const IN_PIPES =
-  'A terminal gets control characters and binary data as escapes, while a pipe or file gets the bytes unchanged. Whatever a pipe has accepted counts as printed, so use `--max-messages` instead of `head` to take an exact number.'
+  'A terminal gets control characters and binary data as escapes, while a pipe or file gets the bytes unchanged.'
 
 const exits = {
   0: 'The command succeeded, or the reader of its output has ended.',
@@ -129,7 +129,7 @@ export const CONSUME = {
     topic: single('NAME', 'The topic.'),
     include: also(single('PATTERN', 'Reads the topics that match this regular expression at the start.'), 'whitelist'),
     'from-beginning': toggle('Begins with the first record, unless the group has an offset.'),
-    group: single('NAME', 'Joins this group, and commits what was printed. By default there is no group.'),
+    group: single('NAME', 'Joins this group, and commits what the output has accepted. By default there is no group.'),
     partition: single('N', 'Reads only this partition.'),
     offset: single('OFFSET', 'Where to begin in that partition: a number, `earliest` or `latest`.'),
     'max-messages': maxMessages,
@@ -197,8 +197,11 @@ export const QUEUES = {
     send: single('QUEUE', 'Sends each line of the input as a message, by default a persistent one.'),
     create: toggle('Creates that queue if it is missing.'),
     'keep-bom': keepBom,
-    read: single('QUEUE', 'Prints messages until the queue is empty, and removes each one that was printed.'),
-    keep: toggle('Returns the messages to the queue at the end. They then count as redelivered.'),
+    read: single('QUEUE', 'Prints the messages that are waiting, and leaves them in the queue.'),
+    remove: toggle('Removes each message that the output has accepted.'),
+    keep: toggle(
+      'Also reads from a server that has to deliver the messages, such as RabbitMQ, and returns them at the end. There they count as redelivered, and use up a delivery in a quorum queue.',
+    ),
     follow: toggle('Waits for more messages.'),
     'max-messages': maxMessages,
     json: toggle(

@@ -15,11 +15,11 @@ const DELIVERY_MS = 30_000
 /** @param {import('./usage.js').ValuesOf<typeof import('./flags.js').PRODUCE>} values */
 export async function produce(values) {
   const topic = topicOf(values.topic ?? wrong('Add --topic'), '--topic')
-  const properties = new Properties(values)
+  const properties = new Properties(values, { changesData: true })
   if (values['line-reader'] && !/\b(Line|Avro|Protobuf|JsonSchema)MessageReader$/.test(values['line-reader']))
     wrong('--line-reader: this class is not supported')
   if (values.json && values['line-reader']?.endsWith('LineMessageReader'))
-    warn('--line-reader has no effect beside --json')
+    wrong('--line-reader: this class contradicts --json')
 
   const parse = values.json ? recordParser(properties, topic) : textParser(properties, values['keep-bom'])
   const parsePartition = values.json && properties.choice('parse.partition', ['true', 'false'])

@@ -31,11 +31,19 @@ export class Properties {
   /** @type {Set<string>} */
   #used = new Set()
 
+  /**
+   * The properties that must have an effect, because they describe data that the tool changes. A client's properties
+   * are not among them: Java's client has many that only tune it.
+   * @type {Set<string>}
+   */
+  #required = new Set()
+
   /** @param {Record<string, unknown>} values the values of the flags */
-  constructor(values) {
+  constructor(values, { changesData = false } = {}) {
     const given = (/** @type {string} */ flag) => [values[flag] ?? []].flat().map(String)
-    for (const flag of ['command-config', 'reader-config', 'formatter-config'])
-      for (const path of given(flag)) this.#read(`--${flag}`, textOf(fileOf(`--${flag}`, path)))
+    const [, ofReader] = ['command-config', 'reader-config', 'formatter-config'].map((flag) =>
+      given(flag).flatMap((path) => this.#read(`--${flag}`, textOf(fileOf(`--${flag}`, path)))),
+    )
 
     const pairs = ['command-property', 'property'].flatMap((flag) =>
       given(flag).map((text) => pairOf(`--${flag}`, text)),
@@ -48,6 +56,8 @@ export class Properties {
     for (const [name, text] of pairs) this.#values.set(name, text)
 
     const fromPropertyFlag = new Map(given('property').map((text) => pairOf('--property', text)))
+    const ofFlags = [...this.#flags.keys()].filter((name) => name !== 'batch.size')
+    if (changesData) this.#required = new Set([...ofReader, ...fromPropertyFlag.keys(), ...ofFlags])
     for (const name of overriddenIn(pairs)) {
       const winner = this.#flags.get(name) ?? `the last --${fromPropertyFlag.has(name) ? '' : 'command-'}property`
       warn(`the property ${name} is given more than once, and only ${winner} is used`)
@@ -55,15 +65,17 @@ export class Properties {
   }
 
   /**
+   * Sets the properties of a file, and returns their names.
    * @param {string} flag
    * @param {string} text
    */
   #read(flag, text) {
-    for (const { key, value, startingLineNumber } of checked(flag, () => new Parser(text).getProperties())) {
+    return checked(flag, () => new Parser(text).getProperties()).map(({ key, value, startingLineNumber }) => {
       if (!/^[\w.-]+$/.test(key) || !(value || key.includes('.')))
         wrong(`${flag}: line ${startingLineNumber} is not NAME=VALUE`)
       this.#values.set(key, value)
-    }
+      return key
+    })
   }
 
   /**
@@ -119,9 +131,11 @@ export class Properties {
   }
 
   /** Call it when the tool has read all that it understands. */
-  warnOfUnused() {
+  checkUnused() {
     const unused = [...this.#values.keys()].filter((name) => !this.#used.has(name))
-    if (unused.length > 0)
-      warn(`these settings have no effect here: ${unused.map((name) => this.label(name)).join(', ')}`)
+    const labels = (/** @type {string[]} */ names) => names.map((name) => this.label(name)).join(', ')
+    const required = unused.filter((name) => this.#required.has(name))
+    if (required.length > 0) wrong(`These settings would have no effect here: ${labels(required)}`)
+    if (unused.length > 0) warn(`these settings have no effect here: ${labels(unused)}`)
   }
 }

@@ -1,4 +1,4 @@
-// `npx tabmq queues`. Messages go over AMQP, because the management API would remove them before they are printed.
+// `npx tabmq queues`. Messages go over AMQP, so that one is removed only after it was printed.
 import { sleep } from '../../../platform/index.js'
 import { textOf } from '../../config/text-files.js'
 import { addressOf, apiAddressOf, usualApiAddresses } from '../../migrate/rabbitmq/address.js'
@@ -12,7 +12,7 @@ import { sendLines } from './input.js'
 import { ending, escapedJson, print, report, tableOf, warn } from './output.js'
 import { Properties } from './properties.js'
 import { messageParser } from './queue-lines.js'
-import { actionOf, checked, fileOf, integerOf, wrong } from './usage.js'
+import { actionOf, checked, fileOf, integerOf, oneOf, wrong } from './usage.js'
 
 /**
  * @typedef {import('./usage.js').ValuesOf<typeof import('./flags.js').QUEUES>} Values
@@ -29,27 +29,31 @@ export async function queues(values) {
   const action = actionOf(values, {
     list: ['management-url'],
     send: ['create', 'keep-bom', 'property', 'registry'],
-    read: ['keep', 'follow', 'max-messages', 'property', 'registry'],
+    read: ['remove', 'keep', 'follow', 'max-messages', 'property', 'registry'],
   })
+  oneOf(values, ['remove', 'keep'], '')
+  const changesData = action === 'send' || Boolean(values.remove)
   const ca = values.ca && textOf(fileOf('--ca', values.ca))
   const address = checked('--url', () => addressOf(values.url ?? 'amqp://localhost', ca))
   address.password ||=
     process.env.TABMQ_AMQP_PASSWORD || wrong('--url: has a user, but no password. Set TABMQ_AMQP_PASSWORD')
-  if (address.ignored.length > 0) warn(`these parameters of --url have no effect: ${address.ignored.join(', ')}`)
+  const unknown = address.ignored.join(', ')
+  if (unknown && changesData) wrong(`--url: these parameters are not supported: ${unknown}`)
+  if (unknown) warn(`these parameters of --url have no effect: ${unknown}`)
   if (values.ca && !(values['management-url'] ? /^https:/i.test(values['management-url']) : address.isSecure))
-    warn('--ca has no effect without amqps:// or https://')
+    wrong('--ca: needs a URL with amqps:// or https://')
   if (action === 'list') return list(values, address)
 
-  const properties = new Properties(values)
+  const properties = new Properties(values, { changesData })
   const work = await (action === 'send' ? sender : reader)(String(values[action]), values, properties, address)
-  properties.warnOfUnused()
+  properties.checkUnused()
 
   // The connection outlasts Ctrl-C, for the last confirms and acknowledgements.
   const watchers = {
     signal: new AbortController().signal,
     log: { warn: () => warn('the server has blocked publishers') },
   }
-  const connection = await Connection.open(address, address.vhost, watchers, 'tabmq queues').catch(
+  const connection = await Connection.open(address, address.vhost, watchers, 'tabmq queues', !changesData).catch(
     withAdvice('--amqp-port', '--url'),
   )
   if (!connection)
@@ -140,8 +144,8 @@ function contentIn(body) {
 }
 
 /**
- * Reads with `basic.get`, one message at a time. A consumer would get more messages than it prints, and use up their
- * delivery limits.
+ * Reads with `basic.get`, one message at a time. A consumer would get more messages than it prints, use up their
+ * delivery limits, and delete an auto-delete queue.
  * @param {string} queue
  * @param {Values} values
  * @param {Properties} properties
@@ -174,14 +178,19 @@ async function reader(queue, values, properties) {
     return `${escapedJson(`{${membersOf('value', value)},${others}${originMembersOf('value', value)}}`)}\n`
   }
   return async (connection) => {
+    if (!connection.canBrowse && !values.remove && !values.keep)
+      throw new Error(
+        'This server can show a message only by delivering it, which counts towards the delivery limit of a quorum queue. Add --keep to return the messages at the end, or --remove.',
+      )
     connection.onProperties((bytes) => (rawProperties = bytes))
     try {
       while (left > 0 && !ending.signal.aborted) {
         const message = await connection.ask((channel) => channel.get(queue))
         if (message) {
           await print(await lineOf(message))
-          if (!values.keep) await connection.ask(async (channel) => channel.ack(message))
-          left--
+          if (values.remove) await connection.ask(async (channel) => channel.ack(message))
+          // Without this bound, a pipe back into the same queue would never end.
+          left = Math.min(left - 1, values.follow ? Infinity : message.fields.messageCount)
         } else if (values.follow) await sleep(POLL_MS, ending.signal)
         else break
       }

@@ -64,14 +64,15 @@ export class Connection {
    * @param {import('./address.js').Address} address
    * @param {string} vhost
    * @param {ConnectionHooks} hooks
+   * @param {boolean} [browses] asks that `basic.get` only shows messages. See `canBrowse`.
    */
-  static async open(address, vhost, hooks, name = 'tabmq migrate') {
+  static async open(address, vhost, hooks, name = 'tabmq migrate', browses = false) {
     const { isSecure, host, port, username, password, heartbeat, tls } = address
     const url = { protocol: isSecure ? 'amqps' : 'amqp', hostname: host, port, username, password, heartbeat }
     const opening = new AbortController()
     const giveUp = () => opening.abort()
     const id = randomUUID()
-    const clientProperties = { connection_name: name, tabmq_connection: id }
+    const clientProperties = { connection_name: name, tabmq_connection: id, ...(browses && { tabmq_browse: true }) }
     const options = { noDelay: true, signal: opening.signal, clientProperties }
     hooks.signal.throwIfAborted()
 
@@ -127,6 +128,11 @@ export class Connection {
 
   get isToTabmq() {
     return String(this.#model.connection.serverProperties.information).startsWith('tabmq ')
+  }
+
+  /** Whether the server has tabmq's extension by which `basic.get` shows the next message without delivering it. */
+  get canBrowse() {
+    return Object(this.#model.connection.serverProperties).tabmq_browse === true
   }
 
   /**
