@@ -132,9 +132,6 @@ impl Selection {
 pub(crate) struct LastReader {
     pub client: Arc<Client>,
     pub session: SessionId,
-    pub at: Instant,
-    /// The queue's count of published messages at that time.
-    pub published: u64,
     /// True for a `get`.
     pub is_polling: bool,
     pub has_auto_acked: bool,
@@ -198,8 +195,6 @@ pub(crate) struct Queue {
     /// True while it is in the list of queues to serve.
     pub is_dirty: bool,
     pub is_deferred: bool,
-    /// True from an injected fault that has cut a consumer off, until the next one comes.
-    pub expects_consumer: bool,
     pub last_reader: Option<Box<LastReader>>,
     /// For jobs, where the search for the next one begins on a full disk. The jobs then take turns,
     /// because one that fails can't be moved away.
@@ -249,7 +244,6 @@ impl Queue {
             timer: NEVER,
             is_dirty: false,
             is_deferred: false,
-            expects_consumer: false,
             last_reader: None,
             next_job: None,
             job_pause: None,

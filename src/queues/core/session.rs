@@ -64,6 +64,8 @@ pub(crate) struct Consumer {
     pub has_turn: bool,
     /// The number of all deliveries when it was last served.
     pub served_at: u64,
+    /// Its `served_at` at the last reset.
+    pub served_before_reset: u64,
     pub unacked: u32,
     /// For a stream, the number of records that were asked for and have not come.
     pub credit: u32,
@@ -90,14 +92,20 @@ impl Consumer {
             is_started: false,
             has_turn: false,
             served_at: 0,
+            served_before_reset: 0,
             unacked: 0,
             credit: 0,
         }
     }
 
+    /// True if it was sent a message since the last reset.
+    pub fn has_got_messages(&self) -> bool {
+        self.served_at > self.served_before_reset
+    }
+
     /// True if it was sent a message that it need not acknowledge.
     pub fn has_auto_acked(&self) -> bool {
-        self.spec.no_ack && self.served_at > 0
+        self.spec.no_ack && self.has_got_messages()
     }
 
     /// True if its deliveries name their messages' ids.

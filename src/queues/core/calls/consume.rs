@@ -141,8 +141,6 @@ impl Queues {
             queue.last_reader = Some(Box::new(LastReader {
                 client: state.client.clone(),
                 session,
-                at: self.now,
-                published: queue.counters.published,
                 is_polling: true,
                 has_auto_acked: had_auto_acked || no_ack && entry.is_some(),
             }));
@@ -207,7 +205,6 @@ impl Queues {
         {
             session.consumers.insert(id);
             queue.consumers.insert(id);
-            queue.expects_consumer = false;
             queue.has_exclusive_consumer = spec.exclusive;
         }
         self.consumers.insert(
@@ -244,8 +241,6 @@ impl Queues {
         queue.last_reader = Some(Box::new(LastReader {
             client: consumer.client.clone(),
             session: consumer.session,
-            at: self.now,
-            published: queue.counters.published,
             is_polling: false,
             has_auto_acked: consumer.has_auto_acked(),
         }));

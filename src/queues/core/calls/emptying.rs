@@ -16,6 +16,13 @@ pub fn delete_all_messages(queues: &mut Queues) {
     for id in Vec::from_iter(queues.sessions.keys().copied()) {
         queues.forget_deliveries(id);
     }
+    // `drained` must not blame the next test for how the last one's messages were acknowledged.
+    for consumer in queues.consumers.values_mut() {
+        consumer.served_before_reset = consumer.served_at;
+    }
+    for session in queues.sessions.values_mut() {
+        session.has_acked_outside_transaction = false;
+    }
     queues.empty_shovels();
     queues.empty_histories();
     queues.run();
@@ -43,9 +50,7 @@ impl Queues {
         }
         queue.selection.causes.clear();
         queue.removed_while_held.clear();
-        // The consumer that a fault has cut off may have been the last test's own. It still counts
-        // as the last reader.
-        queue.expects_consumer = false;
+        queue.last_reader = None;
 
         self.work_list.touch(&mut queue);
         self.queues.insert(id, queue);

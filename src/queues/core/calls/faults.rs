@@ -216,15 +216,6 @@ impl Queues {
             .push_back((connection, Disruption::Cut));
         for (_, session) in self.sessions.range_mut(sessions_of(connection)) {
             session.is_cut = true;
-            for consumer in session
-                .consumers
-                .iter()
-                .filter_map(|id| self.consumers.get(id))
-            {
-                self.queues
-                    .entry(consumer.queue)
-                    .and_modify(|queue| queue.expects_consumer = true);
-            }
         }
     }
 }

@@ -12,12 +12,14 @@ use crate::shovel::Phase;
 use crate::vhost::Vhost;
 use crate::{Client, ConsumerId, Destination, Queues, Value};
 
+/// The most jobs of a queue that are named.
+const JOBS_MAX: usize = 5;
+
 /// The state of all queues.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct Progress<'a> {
-    date: u64,
     is_moving: bool,
     jms_vhost: &'a str,
     topics: Vec<&'a str>,
@@ -36,11 +38,11 @@ struct QueueProgress<'a> {
     is_paused: bool,
     is_for_replies: bool,
     is_bound: bool,
-    expects_consumer: bool,
     consumers: Vec<ConsumerProgress<'a>>,
     last_reader: Option<LastReaderProgress<'a>>,
     ready: u64,
     unacked: usize,
+    running_jobs: Vec<&'a str>,
     topic_readers: Vec<u64>,
     published: u64,
     delivered: u64,
@@ -62,10 +64,7 @@ struct ConsumerProgress<'a> {
 #[serde(rename_all = "camelCase")]
 struct LastReaderProgress<'a> {
     client: ClientProgress<'a>,
-    at: u64,
     is_open: bool,
-    published: u64,
-    is_polling: bool,
     has_auto_acked: bool,
 }
 
@@ -117,7 +116,6 @@ pub fn progress<'a>(queues: &'a Queues, topic: &str, exchange: &str) -> Progress
     });
 
     Progress {
-        date: queues.now.0,
         is_moving: is_moving(queues),
         jms_vhost: queues.jms.vhost(),
         topics: queues.jms.topics.keys().map(|name| &**name).collect(),
@@ -212,16 +210,12 @@ fn describe<'a>(queues: &'a Queues, queue: &'a Queue, is_bound: bool) -> QueuePr
         is_paused: queue.job_pause.as_ref().is_some_and(|pause| pause.holds()),
         is_for_replies: queue.role == Role::Reply,
         is_bound,
-        expects_consumer: queue.expects_consumer,
         consumers: consumers()
             .map(|(id, consumer)| describe_consumer(queues, id, consumer))
             .collect(),
         last_reader: last_reader.map(|reader| LastReaderProgress {
             client: describe_client(&reader.client),
-            at: reader.at.0,
             is_open: queues.sessions.contains_key(&reader.session),
-            published: reader.published,
-            is_polling: reader.is_polling,
             has_auto_acked: reader.has_auto_acked,
         }),
         ready: if is_wanted(queues, queue) {
@@ -230,6 +224,7 @@ fn describe<'a>(queues: &'a Queues, queue: &'a Queue, is_bound: bool) -> QueuePr
             0
         },
         unacked: queue.held.len(),
+        running_jobs: running_jobs(queues, queue),
         topic_readers: queue.source.iter().map(|source| source.reader.0).collect(),
         published: queue.counters.published,
         delivered: queue.counters.delivered,
@@ -257,6 +252,17 @@ fn describe<'a>(queues: &'a Queues, queue: &'a Queue, is_bound: bool) -> QueuePr
     progress
 }
 
+/// The ids of the first jobs that workers hold. Empty for other queues.
+fn running_jobs<'a>(queues: &'a Queues, queue: &Queue) -> Vec<&'a str> {
+    if !queue.name.starts_with("jobs.") {
+        return Vec::new();
+    }
+    let held = queue.held.iter_from(0).take(JOBS_MAX);
+    held.filter_map(|entry| queues.store.message(entry.message))
+        .filter_map(|job| job.header(jms::fields::GROUP_ID)?.as_str())
+        .collect()
+}
+
 /// False if all selectors have refused the ready messages, so that no consumer will get them.
 fn is_wanted(queues: &Queues, queue: &Queue) -> bool {
     let may_take = |Consumer { search, .. }: &Consumer| {
@@ -282,7 +288,7 @@ fn describe_consumer<'a>(
         client: describe_client(&consumer.client),
         // A stream's consumer has an open request until its reader has found its start.
         is_starting: !consumer.is_started || queues.topics.open.contains_key(&id.0),
-        has_got_messages: consumer.served_at > 0,
+        has_got_messages: consumer.has_got_messages(),
         has_auto_acked: consumer.has_auto_acked(),
         has_acked_outside_transaction: session
             .is_some_and(|session| session.has_acked_outside_transaction),

@@ -84,7 +84,6 @@ impl Queues {
                         .and_modify(|other| other.search = Search::default());
                 }
                 queue.consumers.insert(id);
-                queue.expects_consumer = false;
                 queue.selection.subscribers += 1;
                 queue.ready.restore_order();
             }
