@@ -1,16 +1,23 @@
-// A wait for Kafka's consumers is right, or it says what it could not see. tests/clients/frameworks has the real
-// libraries.
+// A wait for Kafka's consumers is right, or it rejects. tests/clients/frameworks has the real libraries.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { connectKafka } from '../../../dist/sdk/node.js'
 import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
 import { ONE_BROKER } from '../amqp/tools.mjs'
-import { gated, join, outlasts, spotsOf, warningsOf } from './tools.mjs'
+import { gated, join, outlasts, refusalOf, spotsOf } from './tools.mjs'
 
 async function withOrders(t, topics = ['orders']) {
   const cluster = await open(t, { ...ONE_BROKER, topics })
   const producer = cluster.kafka().producer()
   const send = (...values) => sendTo(producer, 'orders', ...values)
-  return { cluster, producer, send, brokers: await cluster.listen(), warnings: warningsOf(t) }
+  return { cluster, producer, send, brokers: await cluster.listen() }
+}
+
+/** tabmq's clients over TCP, which a wait can't ask. */
+async function connect(t, brokers, clientId) {
+  const kafka = await connectKafka({ brokers, clientId })
+  defer(t, () => kafka.close())
+  return kafka
 }
 
 /** Reads `orders` without joining a group. */
@@ -34,85 +41,142 @@ test('a test leaves out its own consumer, by its group or its client id', async 
   const except = [{ group: 'probe' }]
   await outlasts((limit) => cluster.drained({ except, ...limit }), /ms: group 'billing' [^;]*$/)
   billing.open()
-  assert.deepEqual(await cluster.drained({ except, strict: true }), { blindSpots: [] })
+  assert.deepEqual(await cluster.drained({ except }), { blindSpots: [] })
   assert.deepEqual(await cluster.drained({ except: [{ clientId: 'test' }] }), { blindSpots: [] })
-  await outlasts((limit) => cluster.drained(limit), /group 'probe' .* leave it out with the option except/)
+  await outlasts((limit) => cluster.drained(limit), /group 'probe' .* option except: \[{ group: 'probe' }\]$/)
 })
 
-test("a consumer without a group is a blind spot, also beside a member with its client id, but tabmq's own readers are none", async (t) => {
-  const { cluster, send, warnings } = await withOrders(t)
-  const kafka = cluster.kafka({ clientId: 'shop' })
+test('a consumer without a group that the wait cannot ask is a blind spot, also beside a member with its client id', async (t) => {
+  const { cluster, brokers, send } = await withOrders(t)
+  const kafka = await connect(t, brokers, 'shop')
   const reader = await readAlone(t, kafka)
   await send('a')
   await until('it has the record', () => reader.got.length === 1)
   await cluster.snapshot()
 
   const expected = [{ kind: 'noGroup', clientId: 'shop', topic: 'orders' }]
-  assert.deepEqual(spotsOf(await cluster.drained()), expected)
-  await assert.rejects(cluster.drained({ strict: true }), /strict, but .* client 'shop' .* reads without a group/)
-  await cluster.drained({ strict: true, except: [{ clientId: 'shop' }] })
+  const error = await refusalOf(cluster.drained())
+  assert.deepEqual(spotsOf(error), expected)
+  assert.match(error.message, /client 'shop' .* reads without a group.* except: \[{ clientId: 'shop' }\]/)
+  await refusalOf(cluster.drained({ strict: true }))
+  assert.deepEqual(spotsOf(await cluster.drained({ strict: false })), expected)
+  await cluster.drained({ except: [{ clientId: 'shop' }] })
 
-  const member = kafka.consumer({ groupId: 'billing' })
-  defer(t, () => member.disconnect())
-  await member.subscribe({ topic: 'orders' })
-  await member.run({ eachMessage: async () => {} })
+  await cluster.reset({ keepDefinitions: true })
+  await cluster.drained()
+
+  await join(t, brokers, 'billing', { clientId: 'shop' })
   await cluster.waitFor({ group: 'billing' })
   await send('b')
-  await until('both have fetched again', async () => (await cluster.drained()).blindSpots.length > 0)
-  assert.deepEqual(spotsOf(await cluster.drained()), expected)
-  assert.equal(warnings.length, 1)
+  assert.match((await refusalOf(cluster.drained())).message, /give it a client id of its own/)
 
   await reader.consumer.disconnect()
-  await until('it has gone', async () => (await cluster.drained()).blindSpots.length === 0)
+  await until('it has gone', async () => (await cluster.drained({ strict: false })).blindSpots.length === 0)
 })
 
-test('a consumer that commits without joining is waited for while it makes progress', async (t) => {
-  const { cluster, send, warnings } = await withOrders(t)
-  const kafka = cluster.kafka({ clientId: 'billing-1' })
-  const commit = (offset) =>
-    kafka.admin().setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset }] })
-  await commit('0')
-  await outlasts((limit) => cluster.waitFor({ group: 'billing', ...limit }), /has 0 of 1 consumers/)
-  await readAlone(t, kafka)
-  await cluster.waitFor({ group: 'billing' })
+test("drained waits for the handlers of this thread's readers, also after each kind of reset", async (t) => {
+  const { cluster, send } = await withOrders(t)
+  const reader = await readAlone(t, cluster.kafka({ clientId: 'audit', logLevel: 0 }))
 
-  await send('a')
-  await outlasts((limit) => cluster.drained({ strict: true, ...limit }), /'billing' has a lag of 1 in partition 0/)
-  const draining = cluster.drained()
-  await cluster.drained({ except: [{ group: 'billing' }], strict: true })
-  await commit('1')
-  assert.deepEqual([await draining, warnings], [{ blindSpots: [] }, []])
+  for (const keepDefinitions of [false, true, false]) {
+    reader.close()
+    await send('a')
+    await outlasts((limit) => cluster.drained(limit), /client 'audit' has a lag of 1 .* \[{ clientId: 'audit' }\]$/)
+    await cluster.drained({ except: [{ clientId: 'audit' }] })
+    reader.open()
+    assert.deepEqual(await cluster.drained(), { blindSpots: [] })
+    assert.deepEqual(reader.got.splice(0), ['a'])
+    await cluster.reset({ keepDefinitions })
+  }
 
+  await reader.consumer.disconnect()
   await send('b')
-  const expected = [{ kind: 'unfinished', clientId: 'billing-1', group: 'billing' }]
-  assert.deepEqual(spotsOf(await cluster.drained({ timeout: 2500 })), expected)
+  await cluster.drained()
 })
 
-test('a named group that commits without joining must also finish the topics that nobody fetches', async (t) => {
-  const { cluster, producer, send } = await withOrders(t, ['orders', 'refunds'])
-  const kafka = cluster.kafka({ clientId: 'billing-1' })
-  const commit = (topic, offset, admin = kafka.admin()) =>
-    admin.setOffsets({ groupId: 'billing', topic, partitions: [{ partition: 0, offset }] })
-  await commit('orders', '0')
-  await commit('refunds', '0', cluster.kafka({ clientId: 'billing-2' }).admin())
-  await readAlone(t, kafka)
-  await cluster.waitFor({ group: 'billing' })
+test('drained waits for a reader that starts again after a crash', async (t) => {
+  const { cluster, send } = await withOrders(t)
+  const retry = { retries: 0, initialRetryTime: 200 }
+  const consumer = cluster.kafka({ logLevel: 0 }).consumer({ topic: 'orders', from: 'earliest', retry })
+  defer(t, () => consumer.disconnect())
+  let crashes = 0
+  let handled = 0
+  consumer.on(consumer.events.CRASH, () => crashes++)
+  await consumer.run({ eachMessage: async () => void (assert.ok(crashes > 0), handled++) })
 
   await send('a')
-  await sendTo(producer, 'refunds', 'b')
-  const drained = (limit = {}) => cluster.drained({ group: 'billing', ...limit })
-  await outlasts(drained, /lag of 1 in partition 0 of 'orders'; .* no consumer for partition 0 of 'refunds'/)
-  await commit('orders', '1')
-  await commit('refunds', '1', cluster.kafka({ clientId: 'billing-2' }).admin())
-  assert.deepEqual(await drained(), { blindSpots: [] })
+  await cluster.drained()
+  assert.deepEqual({ crashes, handled }, { crashes: 1, handled: 1 })
+})
+
+test('after drained, a table and its listeners have all records, and none from before a reset', async (t) => {
+  const { cluster, producer } = await withOrders(t, ['orders:2'])
+  const table = cluster.kafka({ logLevel: 0 }).table({ topic: 'orders' })
+  defer(t, () => table.close())
+  let shown
+  table.subscribe(({ rows }) => (shown = [...rows.keys()]))
+
+  for (const [key, keepDefinitions] of Object.entries({ tea: false, jam: true, oil: false })) {
+    await producer.send({ topic: 'orders', messages: [{ key, value: '1' }] })
+    await cluster.drained()
+    assert.deepEqual(shown, [key])
+    await cluster.reset({ keepDefinitions })
+    await cluster.drained()
+    assert.deepEqual(shown, [])
+  }
+})
+
+test("an admin that looks at a group's offsets or sets them makes no reader its consumer", async (t) => {
+  const { cluster, brokers, send } = await withOrders(t)
+  const kafka = cluster.kafka({ clientId: 'shop' })
+  const foreignAdmin = kafkajs(brokers, { clientId: 'shop' }).admin()
+  defer(t, () => foreignAdmin.disconnect())
+  for (const admin of [kafka.admin(), foreignAdmin])
+    await admin.fetchOffsets({ groupId: 'billing', topics: ['orders'] })
+  await kafka.admin().setOffsets({ groupId: 'audit', topic: 'orders', partitions: [{ partition: 0, offset: '0' }] })
+  await readAlone(t, kafka)
+
+  for (let round = 0; round < 2; round++) {
+    await send('a')
+    await cluster.drained()
+    await outlasts((limit) => cluster.waitFor({ group: 'billing', ...limit }), /there is no group 'billing'/)
+    await outlasts((limit) => cluster.waitFor({ group: 'audit', ...limit }), /0 of 1 consumers|no group 'audit'/)
+    await cluster.reset()
+  }
+})
+
+test("a reader's fetches are not taken for those of a member with its client id", async (t) => {
+  const { cluster, brokers } = await withOrders(t)
+  const fault = cluster.injectFault({ api: 'OffsetFetch', delayMs: 60_000 })
+  await join(t, brokers, 'billing', { clientId: 'shop' })
+  await fault.fired()
+  await readAlone(t, cluster.kafka({ clientId: 'shop' }))
+  await outlasts((limit) => cluster.waitFor({ group: 'billing', ...limit }), /'billing' has not yet fetched/)
+  await cluster.reset({ keepDefinitions: true })
+  await cluster.waitFor({ group: 'billing' })
+})
+
+test("the timeout for an outbox's records gives no advice about commits", async (t) => {
+  const { cluster, send } = await withOrders(t)
+  t.mock.method(console, 'error', () => {})
+  t.mock.method(console, 'warn', () => {})
+  let isUp = false
+  const answer = async () => new Response(null, { status: isUp ? 204 : 503 })
+  const outbox = await cluster.upstream({ topic: 'orders', send: answer, retry: { maxRetryTime: 50 } })
+  defer(t, () => outbox.stop())
+
+  await send('a')
+  await outlasts((limit) => cluster.drained(limit), /lag of 1 in partition 0 of 'orders'\. The outbox keeps [^(]*$/)
+  isUp = true
+  await cluster.drained()
 })
 
 test('a replay is waited for until its commit', async (t) => {
-  const { cluster, brokers, send, warnings } = await withOrders(t)
+  const { cluster, brokers, send } = await withOrders(t)
   const cache = await join(t, brokers, 'cache')
   await cluster.waitFor({ group: 'cache' })
   await send('a', 'b')
-  await cluster.drained({ strict: true })
+  await cluster.drained()
 
   // kafkajs commits a seek, unless it leaves the commits to the app.
   await cache.consumer.stop()
@@ -122,14 +186,10 @@ test('a replay is waited for until its commit', async (t) => {
   )
   await cache.consumer.run({ autoCommit: false, eachMessage: async ({ message }) => void got.push(message) })
   await until('it has read both again', () => got.length === 2)
-  await outlasts((limit) => cluster.drained({ strict: true, ...limit }), /has not committed its replay of partition 0/)
-  assert.deepEqual(warnings, [])
-  assert.deepEqual(spotsOf(await cluster.drained({ timeout: 2500 })), [
-    { kind: 'unfinished', clientId: 'kafkajs', group: 'cache' },
-  ])
+  await outlasts((limit) => cluster.drained(limit), /has not committed its replay of partition 0/)
 
   await cache.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '2' }])
-  assert.deepEqual(await cluster.drained({ strict: true }), { blindSpots: [] })
+  assert.deepEqual(await cluster.drained(), { blindSpots: [] })
 })
 
 test('a member that has left is missed only if it had not committed what it got', async (t) => {
@@ -140,7 +200,7 @@ test('a member that has left is missed only if it had not committed what it got'
   await cluster.drained()
   await finished.consumer.stop()
   await send('b')
-  assert.deepEqual(await cluster.drained({ strict: true }), { blindSpots: [] })
+  assert.deepEqual(await cluster.drained(), { blindSpots: [] })
 
   const crashing = kafkajs(brokers).consumer({ groupId: 'second', maxWaitTimeInMs: 100 })
   defer(t, () => crashing.disconnect())
@@ -149,8 +209,15 @@ test('a member that has left is missed only if it had not committed what it got'
   await crashing.run({ autoCommit: false, eachMessage: async ({ message }) => void got.push(message) })
   await until('it has both', () => got.length === 2)
   await crashing.disconnect()
-  assert.deepEqual(spotsOf(await cluster.drained()), [{ kind: 'unfinished', clientId: 'kafkajs', group: 'second' }])
-  await outlasts((limit) => cluster.drained({ strict: true, ...limit }), /'second' .* its consumers may come back/)
+  await outlasts(
+    (limit) => cluster.drained({ strict: false, ...limit }),
+    /'second' .* its consumers may come back.* except: \[{ group: 'second' }\]/,
+  )
+  await cluster.drained({ except: [{ group: 'second' }] })
+
+  await cluster.reset({ keepDefinitions: true })
+  await send('c')
+  await cluster.drained()
 })
 
 test("a fetch that outlasts its member's stop is no work, and a later reader with its client id is no former member", async (t) => {
@@ -163,11 +230,11 @@ test("a fetch that outlasts its member's stop is no work, and a later reader wit
   await cluster.drained()
   await member.stop()
   await send('b')
-  assert.deepEqual(await cluster.drained({ strict: true }), { blindSpots: [] })
+  assert.deepEqual(await cluster.drained(), { blindSpots: [] })
 
   const reader = await readAlone(t, cluster.kafka())
-  await until('it has both', () => reader.got.length === 2)
-  assert.deepEqual(spotsOf(await cluster.drained()), [{ kind: 'noGroup', clientId: 'tabmq', topic: 'orders' }])
+  await cluster.drained()
+  assert.deepEqual(reader.got, ['a', 'b'])
 })
 
 test('a member that has not yet noticed a reset is waited for', async (t) => {
@@ -178,7 +245,7 @@ test('a member that has not yet noticed a reset is waited for', async (t) => {
   await fault.fired()
   await cluster.reset()
   await send('a')
-  await cluster.drained({ strict: true })
+  await cluster.drained()
   assert.equal(billing.got.at(-1), 'a')
 })
 
@@ -186,25 +253,24 @@ test('the message of a library that commits early names its own setting', async 
   const { cluster, brokers, send } = await withOrders(t)
   await join(t, brokers, 'billing', { clientId: 'shop@host (github.com/segmentio/kafka-go)', fromBeginning: true })
   await send('a')
-  const { blindSpots } = await cluster.drained()
-  assert.match(blindSpots[0].message, /Use FetchMessage/)
+  assert.match((await refusalOf(cluster.drained())).message, /Use FetchMessage/)
 })
 
 test('a library that commits early is a blind spot until it is trusted', async (t) => {
   const { cluster, brokers, send } = await withOrders(t)
   await join(t, brokers, 'billing', { clientId: 'aiokafka-0.12.0' })
-  await cluster.waitFor({ group: 'billing', strict: true })
+  await cluster.waitFor({ group: 'billing' })
   await send('a')
 
-  const result = await cluster.drained({ group: 'billing' })
-  assert.deepEqual(spotsOf(result), [{ kind: 'earlyAck', clientId: 'aiokafka-0.12.0', group: 'billing' }])
-  assert.match(result.blindSpots[0].message, /enable_auto_commit=False.* trust: \[{ group: 'billing' }\]/)
-  await cluster.drained({ strict: true, trust: [{ group: 'billing' }] })
+  const error = await refusalOf(cluster.drained({ group: 'billing' }))
+  assert.deepEqual(spotsOf(error), [{ kind: 'earlyAck', clientId: 'aiokafka-0.12.0', group: 'billing' }])
+  assert.match(error.message, /enable_auto_commit=False.* trust: \[{ group: 'billing' }\]/)
+  await cluster.drained({ trust: [{ group: 'billing' }] })
 })
 
 for (const groupProtocol of /** @type {const} */ (['classic', 'consumer']))
   test(`a member with the ${groupProtocol} protocol is ready again after a reset, also in partitions that had no record`, async (t) => {
-    const { cluster, producer, warnings } = await withOrders(t, ['orders:3'])
+    const { cluster, producer } = await withOrders(t, ['orders:3'])
     const consumer = cluster.kafka({ logLevel: 0 }).consumer({ groupId: 'billing', groupProtocol })
     const handler = gated()
     defer(t, () => consumer.disconnect())
@@ -214,9 +280,8 @@ for (const groupProtocol of /** @type {const} */ (['classic', 'consumer']))
     for (const partition of [0, 1]) {
       await cluster.waitFor({ group: 'billing' })
       await producer.send({ topic: 'orders', messages: [{ partition, value: `in ${partition}` }] })
-      await cluster.drained({ strict: true })
+      await cluster.drained()
       assert.equal(handler.got.at(-1), `in ${partition}`)
       await cluster.reset()
     }
-    assert.deepEqual(warnings, [])
   })

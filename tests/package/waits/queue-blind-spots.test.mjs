@@ -1,10 +1,11 @@
-// A wait for queues is right, or it says what it could not see.
+// A wait for queues is right, or it rejects.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, open, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
 import { ONE_BROKER, publish } from '../amqp/tools.mjs'
-import { channelTo, outlasts, spotsOf, warningsOf } from './tools.mjs'
+import { channelTo, outlasts, refusalOf, spotsOf } from './tools.mjs'
 
 const MAIL = { queue: 'mail', vhost: '/' }
 
@@ -15,7 +16,7 @@ async function withMail(t) {
   const connect = (name, properties = {}) => channelTo(t, amqpUrl, { connection_name: name, ...properties })
   const sender = await connect('test')
   await sender.assertQueue('mail')
-  return { cluster, connect, sender, stompUrl, warnings: warningsOf(t) }
+  return { cluster, connect, sender, stompUrl }
 }
 
 /**
@@ -32,7 +33,7 @@ async function receive(channel) {
 }
 
 test('drained waits for the message of a cancelled consumer, and for a consumer that is away for a moment', async (t) => {
-  const { cluster, connect, sender, warnings } = await withMail(t)
+  const { cluster, connect, sender } = await withMail(t)
   const worker = await connect('mailer')
   await publish(sender, 'mail', ['a', 'b'])
   assert.deepEqual(await cluster.drained(), { blindSpots: [] })
@@ -40,11 +41,11 @@ test('drained waits for the message of a cancelled consumer, and for a consumer 
   const first = await receive(worker)
   let isAcked = false
   const acked = cluster.drained({ timeout: 60_000 }).then(() => isAcked)
-  await outlasts((limit) => cluster.drained({ strict: true, ...limit }), /'mail' has 1 ready and 1 unacknowledged/)
+  await outlasts((limit) => cluster.drained(limit), /'mail' has 1 ready and 1 unacknowledged/)
   isAcked = true
   worker.ack(first)
   await outlasts(
-    (limit) => cluster.drained({ strict: true, ...limit }),
+    (limit) => cluster.drained(limit),
     /'mail' has 1 ready and 0 unacknowledged messages, and its consumers may come back/,
   )
 
@@ -54,92 +55,90 @@ test('drained waits for the message of a cancelled consumer, and for a consumer 
   await failing.close()
   let isFinished = false
   const finishedInTime = cluster.drained().then(({ blindSpots }) => ({ blindSpots, isFinished }))
-  await cluster.drained({ except: [{ clientId: 'mailer' }], strict: true })
+  await cluster.drained({ except: [{ clientId: 'mailer' }] })
   const second = await receive(worker)
   isFinished = true
   worker.ack(second)
   assert.deepEqual(await finishedInTime, { blindSpots: [], isFinished: true })
   assert.equal(await acked, true)
-  assert.deepEqual(warnings, [])
 })
 
-test('a consumer that has stopped for good costs one warning, and fails no test', async (t) => {
-  const { cluster, connect, sender, warnings } = await withMail(t)
+test('messages that a consumer has left fail the wait until a reset, and the error names the cure', async (t) => {
+  const { cluster, connect, sender } = await withMail(t)
   const worker = await connect('mailer')
   await worker.cancel((await worker.consume('mail', () => {})).consumerTag)
+  await cluster.drained()
   await publish(sender, 'mail', ['a'])
 
-  const expected = [{ kind: 'unfinished', clientId: 'mailer', ...MAIL }]
-  assert.deepEqual(spotsOf(await cluster.drained({ timeout: 2 ** 30 })), expected)
-  assert.deepEqual(spotsOf(await cluster.drained()), expected)
-  assert.equal(warnings.length, 1)
-  assert.match(warnings[0], /queue 'mail'.*client 'mailer', has not come back.*except: \[{ queue: 'mail' }\]/)
-  assert.deepEqual(await cluster.drained({ except: [{ queue: 'mail' }], strict: true }), { blindSpots: [] })
+  for (const strict of [undefined, true, false])
+    await outlasts(
+      (limit) => cluster.drained({ strict, ...limit }),
+      /'mail' has 1 ready.*except: \[{ queue: 'mail' }\]$/,
+    )
+  assert.deepEqual(await cluster.drained({ except: [{ queue: 'mail' }] }), { blindSpots: [] })
 
-  // A test often looks at a message with `get`, and never acknowledges it.
   assert.ok(await sender.get('mail'))
-  assert.deepEqual(spotsOf(await cluster.drained()), [{ ...expected[0], clientId: 'test' }])
-  await outlasts((limit) => cluster.drained({ strict: true, ...limit }), /0 ready and 1 unacknowledged.* option except/)
+  await outlasts((limit) => cluster.drained(limit), /0 ready and 1 unacknowledged.* option except/)
 
-  // An app that polls stays up through this reset.
   await cluster.reset({ keepDefinitions: true })
   await publish(sender, 'mail', ['b'])
-  assert.deepEqual(spotsOf(await cluster.drained()), [{ ...expected[0], clientId: 'test' }])
+  assert.deepEqual(await cluster.drained(), { blindSpots: [] })
 })
 
-test('a consumer that is cancelled and never acknowledges does not fail the wait at its timeout', async (t) => {
+test("a reset ends the blind spots of the last test's messages", async (t) => {
   const { cluster, connect, sender } = await withMail(t)
-  await publish(sender, 'mail', ['a'])
-  await receive(await connect('probe'))
-  assert.equal(await sender.get('mail'), false)
-  assert.deepEqual(spotsOf(await cluster.drained({ timeout: 2500 })), [
-    { kind: 'unfinished', clientId: 'probe', ...MAIL },
-  ])
+  await (await connect('probe')).consume('mail', () => {}, { noAck: true })
+
+  for (let round = 0; round < 2; round++) {
+    await publish(sender, 'mail', ['a'])
+    await refusalOf(cluster.drained())
+    await cluster.reset({ keepDefinitions: true })
+    await cluster.drained()
+  }
 })
 
-test('without a timeout of its own, a wait soon gives up on a cancelled consumer, and with one it goes on', async (t) => {
-  const { cluster, connect, sender } = await withMail(t)
-  const worker = await connect('mailer')
-  await publish(sender, 'mail', ['a'])
-  const message = await receive(worker)
+test('the timeout names a job whose handler has not finished', async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  const jobs = await openJobs(cluster, 'mail')
+  let finish
+  const finished = new Promise((resolve) => (finish = resolve))
+  jobs.work(() => finished)
+  await jobs.add('hello', { id: 'welcome-7' })
 
-  const patient = cluster.drained({ timeout: 60_000 }).then(spotsOf)
-  assert.deepEqual(spotsOf(await cluster.drained()), [{ kind: 'unfinished', clientId: 'mailer', ...MAIL }])
-  worker.ack(message)
-  assert.deepEqual(await patient, [])
+  await outlasts((limit) => cluster.drained(limit), /'jobs.mail' .*; the handler of job 'welcome-7' has not finished/)
+  finish()
+  await cluster.drained()
 })
 
 test('automatic acks are a blind spot from the first message on', async (t) => {
-  const { cluster, connect, sender, stompUrl, warnings } = await withMail(t)
+  const { cluster, connect, sender, stompUrl } = await withMail(t)
   const worker = await connect('mailer')
   await worker.consume('mail', () => {}, { noAck: true })
-  assert.deepEqual(await cluster.drained({ strict: true }), { blindSpots: [] })
+  assert.deepEqual(await cluster.drained(), { blindSpots: [] })
 
   await publish(sender, 'mail', ['a'])
   const expected = [{ kind: 'autoAck', clientId: 'mailer', ...MAIL }]
-  assert.deepEqual(spotsOf(await cluster.drained()), expected)
-  assert.deepEqual(spotsOf(await cluster.drained({ queue: 'mail', trust: [{ queue: 'mail' }] })), expected)
-  assert.equal(warnings.length, 1)
-  assert.match(warnings[0], /client 'mailer' .* queue 'mail', because it uses automatic acks. Set noAck: false/)
-  const error = await cluster.drained({ strict: true }).catch((error) => error)
-  assert.equal(error.name, 'KafkaJSNonRetriableError')
+  assert.deepEqual(spotsOf(await cluster.drained({ strict: false })), expected)
+  await refusalOf(cluster.drained({ queue: 'mail', trust: [{ queue: 'mail' }] }))
+  const error = await refusalOf(cluster.drained())
   assert.deepEqual(spotsOf(error), expected)
+  assert.match(error.message, /client 'mailer' .* automatic acks. Set noAck: false.* except: \[{ queue: 'mail' }\]/)
   await worker.close()
-  await cluster.drained({ strict: true })
+  await cluster.drained()
 
   const poller = await connect('poller')
   await publish(sender, 'mail', ['b'])
   assert.ok(await poller.get('mail', { noAck: true }))
   assert.equal(await poller.get('mail', { noAck: true }), false)
-  assert.deepEqual(spotsOf(await cluster.drained()), [{ ...expected[0], clientId: 'poller' }])
+  assert.deepEqual(spotsOf(await refusalOf(cluster.drained())), [{ ...expected[0], clientId: 'poller' }])
   await poller.close()
 
   const stomp = await Stomp.open(stompUrl)
   defer(t, () => stomp.socket.destroy())
   await stomp.call('SUBSCRIBE', { id: 1, destination: '/queue/news' })
   await stomp.call('SEND', { destination: '/queue/news' })
-  const { blindSpots } = await cluster.drained()
-  assert.match(blindSpots.map(({ message }) => message).join(), /'news'.* Subscribe with ack: 'client-individual'/)
+  const { message } = await refusalOf(cluster.drained())
+  assert.match(message, /'news'.* Subscribe with ack: 'client-individual'/)
 })
 
 test('direct reply-to is no blind spot, and a library that acks early is one until it is trusted', async (t) => {
@@ -154,11 +153,11 @@ test('direct reply-to is no blind spot, and a library that acks early is one unt
   sender.sendToQueue('mail', Buffer.from('a'), { replyTo: 'amq.rabbitmq.reply-to' })
   await until('the reply has come', () => replies.length === 1)
 
-  const result = await cluster.drained()
-  assert.deepEqual(spotsOf(result), [{ kind: 'earlyAck', clientId: 'celery', ...MAIL }])
-  assert.match(result.blindSpots[0].message, /task_acks_late=True.* trust: \[{ queue: 'mail' }\]/)
-  await assert.rejects(cluster.drained({ strict: true, trust: [{ queue: 'mail', vhost: 'shop' }] }), /is strict/)
-  await cluster.drained({ strict: true, trust: [{ queue: 'mail' }] })
+  const error = await refusalOf(cluster.drained())
+  assert.deepEqual(spotsOf(error), [{ kind: 'earlyAck', clientId: 'celery', ...MAIL }])
+  assert.match(error.message, /task_acks_late=True.* trust: \[{ queue: 'mail' }\]/)
+  await refusalOf(cluster.drained({ trust: [{ queue: 'mail', vhost: 'shop' }] }))
+  await cluster.drained({ trust: [{ queue: 'mail' }] })
 })
 
 test('an exchange stands for the queues behind it, whose names may be generated', async (t) => {
@@ -192,7 +191,7 @@ test('an exchange stands for the queues behind it, whose names may be generated'
   await until('both have it', () => held.length === 2)
   await outlasts((limit) => cluster.drained({ ...target, ...limit }), /1 unacknowledged.*1 unacknowledged/)
   for (const ack of held) ack()
-  await cluster.drained({ ...target, strict: true })
+  await cluster.drained({ ...target })
 })
 
 test('selectors that name nothing, or the target itself, are refused', async (t) => {

@@ -67,15 +67,15 @@ export async function channelTo(t, url, clientProperties = {}) {
   return connection.createConfirmChannel()
 }
 
-/**
- * Collects the warnings of the waits.
- * @param {TestContext} t
- */
-export function warningsOf(t) {
-  const warnings = []
-  t.mock.method(console, 'warn', (text) => warnings.push(text))
-  return warnings
-}
-
 /** The blind spots of a wait's result, without their messages. */
 export const spotsOf = ({ blindSpots }) => blindSpots.map(({ message: _message, ...spot }) => spot)
+
+/** Resolves with the error of a wait that rejects for a blind spot. */
+export async function refusalOf(/** @type {Promise<unknown>} */ wait) {
+  const error = await wait.then(
+    () => assert.fail('the wait has resolved'),
+    (error) => error,
+  )
+  assert.equal(error.name, 'KafkaJSNonRetriableError', error.message)
+  return error
+}

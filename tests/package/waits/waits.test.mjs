@@ -82,7 +82,7 @@ test('a consumer that loses its first commit with its membership, and begins at 
   const fault = cluster.injectFault({ api: 'OffsetCommit', error: 'UNKNOWN_MEMBER_ID' })
   await sendTo(cluster.kafka().producer(), 'orders', 'a')
   await fault.fired()
-  await cluster.drained({ strict: true })
+  await cluster.drained()
   assert.deepEqual(billing.got, ['a'])
 })
 

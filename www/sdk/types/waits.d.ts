@@ -8,12 +8,12 @@ export interface BlindSpot {
   /**
    * - `autoAck`: a queue's consumer uses automatic acks.
    * - `earlyAck`: the consumer's library by default acknowledges or commits before the work is done.
-   * - `noGroup`: a Kafka consumer has no group.
+   * - `noGroup`: a Kafka consumer has no group, and is not one of this cluster object's own.
    * - `unknownTopic`: a Kafka consumer may subscribe to a topic that did not exist when it began.
-   * - `unfinished`: work is left, but its consumer made no progress, and may have stopped on purpose.
+   * - `unfinished` is never reported, because a wait times out for work that is left.
    */
   kind: 'autoAck' | 'earlyAck' | 'noGroup' | 'unknownTopic' | 'unfinished'
-  /** The warning, which names the setting that helps. */
+  /** Names the client, and the setting or option that helps. */
   message: string
   /** Kafka's client id, or the name of the connection. Empty if the client has none. */
   clientId: string
@@ -25,7 +25,7 @@ export interface BlindSpot {
 }
 
 export interface WaitResult {
-  /** Empty if the wait saw everything. Each is also printed as a warning, once for each cluster. */
+  /** Empty unless `strict` is false. */
   blindSpots: BlindSpot[]
 }
 
@@ -43,11 +43,14 @@ export interface DrainedOptions {
   vhost?: string
   /** Consumers to leave out, such as the test's own. */
   except?: ConsumerSelector[]
-  /** Consumers that acknowledge or commit only after their work, although their library's default differs. */
+  /**
+   * Consumers that acknowledge or commit only after their work, although their library's default differs. A `clientId`
+   * also says that this client is a consumer of the group whose offsets it uses without joining.
+   */
   trust?: ConsumerSelector[]
   /**
-   * Waits for all unfinished work, even if its consumer may have stopped. Other blind spots reject with a
-   * KafkaJSNonRetriableError that has them in `blindSpots`. Default false.
+   * By default, a blind spot rejects with a KafkaJSNonRetriableError that has `blindSpots`. With false, the wait
+   * returns them instead.
    */
   strict?: boolean
   /** In ms. Default 30,000. */

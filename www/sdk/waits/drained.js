@@ -1,9 +1,10 @@
 // The check of `drained`: have the consumers finished their work?
 import { MAY_COME_BACK } from './findings.js'
+import { checkLocalReaders, checkRemoteReaders } from './groupless.js'
 import { checkGroup } from './members.js'
-import { checkNonMembers, checkStandaloneGroup, countStandalone } from './non-members.js'
+import { checkNonMembers, checkStandaloneGroup } from './non-members.js'
 import { hasTarget, isSelected } from './options.js'
-import { checkQueue, checkQueueWithoutConsumer, isExcepted, queueName } from './queues.js'
+import { checkQueue, hasHadReader, isExcepted, queueName } from './queues.js'
 import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
 
 /** @import { Options } from './options.js' */
@@ -11,17 +12,27 @@ import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
 /** @import { Poll } from './waits.js' */
 
 /**
+ * The clients that run in the thread of the wait.
+ * @typedef {object} LocalClients
+ * @property {string} host their host, as the brokers see it
+ * @property {ReturnType<typeof import('../kafka/index.js').localReaders>} readers
+ * @property {string[]} jobQueues the queues of the job workers, which count even while those are connecting
+ */
+
+/**
  * What the options name must finish, even if it has no consumers. Without a name, only work that has a consumer counts.
  * @param {Poll} poll
- * @param {string[]} jobQueues the queues of this tab's job workers, which count even while they are connecting
+ * @param {LocalClients} local
  */
-export function checkDrained(poll, jobQueues) {
+export function checkDrained(poll, local) {
   const { options } = poll
   if (options.group) return checkNamedGroup(poll, options.group)
   if (hasTarget(options)) return checkNamedQueues(poll)
 
   checkAllGroups(poll)
-  checkAllQueues(poll, jobQueues)
+  checkLocalReaders(poll, local)
+  checkRemoteReaders(poll, local)
+  checkAllQueues(poll, local.jobQueues)
 }
 
 /**
@@ -32,14 +43,11 @@ function checkNamedGroup(poll, name) {
   const { groups, history, findings } = poll
   if (groups.pendingReason) return void findings.pending.push(groups.pendingReason)
 
+  if (checkStandaloneGroup(poll, name)) return
+
   const group = groups.get(name)
-  if (countStandalone(poll, name) > 0) {
-    checkStandaloneGroup(poll, name)
-  } else if (group && (group.members.length > 0 || history.topicsOf(poll, group).length > 0)) {
-    checkGroup(poll, group)
-  } else {
-    findings.pending.push(group ? `group '${name}' has no consumers` : () => whyNoGroup(poll))
-  }
+  if (group && (group.members.length > 0 || history.topicsOf(poll, group).length > 0)) checkGroup(poll, group)
+  else findings.pending.push(group ? `group '${name}' has no consumers` : () => whyNoGroup(poll))
 }
 
 /** @param {Poll} poll */
@@ -48,7 +56,11 @@ function checkNamedQueues(poll) {
   const queues = namedQueues(poll)
   if (queues.length === 0) findings.pending.push(() => whyNoQueues(poll))
 
-  for (const queue of queues) if (!isExcepted(options, queue)) checkQueue(poll, queue)
+  for (const queue of queues.filter((queue) => !isExcepted(options, queue))) {
+    checkQueue(poll, queue)
+    if (queue.isStream && queue.consumers.length === 0)
+      findings.pending.push(`${queueName(queue)} is a stream without consumers`)
+  }
 }
 
 /** @param {Poll} poll */
@@ -79,7 +91,7 @@ function checkAllQueues(poll, jobQueues) {
   const { server, serverPendingReason, history, findings, options } = poll
   if (serverPendingReason) return void findings.pending.push(serverPendingReason)
   if (!server) {
-    if (history.hasSeenQueuesInWait(poll)) findings.pending.push('the queues were closed during the wait')
+    if (history.lastPollWithQueues >= poll.firstOfWait) findings.pending.push('the queues were closed during the wait')
     return
   }
 
@@ -91,9 +103,8 @@ function checkAllQueues(poll, jobQueues) {
     if (isExcepted(options, queue)) continue
 
     if (queue.consumers.length > 0) checkQueue(poll, queue)
-    else if (queue.expectsConsumer || withJobWorker.has(queueName(queue)) || history.expectsConsumer(poll, queue))
+    else if (hasHadReader(queue) || withJobWorker.has(queueName(queue)) || history.hasLostReaders(queue))
       checkQueue(poll, queue, MAY_COME_BACK)
-    else checkQueueWithoutConsumer(poll, queue)
   }
 }
 

@@ -62,12 +62,6 @@ export class Groups {
    */
   #clientsByPartition = new Map()
 
-  /** @type {Map<string, GroupClient[]>} */
-  #clientsByGroup = new Map()
-
-  /** @type {Map<string, number>} */
-  #commitSums = new Map()
-
   /**
    * The results of `peersOf`, by topic, partition and client id.
    * @type {Map<string, Peers>}
@@ -86,7 +80,6 @@ export class Groups {
     for (const group of this.all) this.#index(group)
 
     this.clients = current.flatMap(({ groupClients }) => groupClients).sort((one, other) => other.usedAt - one.usedAt)
-    for (const client of this.clients) append(this.#clientsByGroup, client.group, client)
     for (const client of this.clients)
       for (const { name, partitions } of client.topics)
         for (const index of partitions) append(this.#clientsByPartition, `${name} ${index} ${client.clientId}`, client)
@@ -99,10 +92,6 @@ export class Groups {
 
   /** @param {Group} group */
   #index(group) {
-    this.#commitSums.set(
-      group.name,
-      group.commits.reduce((sum, { offset }) => sum + offset, 0),
-    )
     for (const commit of group.commits) this.#commits.set(`${commit.topic} ${commit.partition} ${group.name}`, commit)
 
     for (const member of group.members) {
@@ -130,7 +119,7 @@ export class Groups {
 
   /** @param {string} name */
   clientsOf(name) {
-    return this.#clientsByGroup.get(name) ?? []
+    return this.clients.filter(({ group }) => group === name)
   }
 
   /**
@@ -193,14 +182,6 @@ export class Groups {
   groupsUsedBy({ topic, index }, clientId) {
     return this.#clientsByPartition.get(`${topic} ${index} ${clientId}`) ?? []
   }
-
-  /**
-   * The sum of a group's committed offsets, which changes when it makes progress.
-   * @param {string} group
-   */
-  commitSum(group) {
-    return this.#commitSums.get(group)
-  }
 }
 
 /**
@@ -229,7 +210,7 @@ export function topicsOf(members) {
  * @param {string} key
  * @param {T} item
  */
-export function append(lists, key, item) {
+function append(lists, key, item) {
   const list = lists.get(key)
   if (list) list.push(item)
   else lists.set(key, [item])

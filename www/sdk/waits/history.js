@@ -1,7 +1,7 @@
 // Remembers what earlier polls have seen. The waits need this because a broker or a queue server that crashes forgets
-// who its consumers were, and where they began.
+// who its consumers were, and where they began. A reset clears it.
 import { topicsOf } from './groups.js'
-import { queueName } from './queues.js'
+import { hasHadReader, queueName } from './queues.js'
 
 /** @import { Partition } from './logs.js' */
 /** @import { Group, Member, Queue } from './progress.js' */
@@ -9,11 +9,13 @@ import { queueName } from './queues.js'
 /** @import { Poll } from './waits.js' */
 
 /**
- * The last poll at which a group or a queue had consumers.
+ * The last poll at which a group had members.
  * @typedef {object} LastSeen
+ * @property {Group} group
+ * @property {Map<string, string | undefined>} topicIds
  * @property {number} poll the number of that poll
- * @property {string} uptime changes with each failure of the brokers, or of the queue server
- * @property {boolean} [hasStopped] true if a later wait found the consumers gone, although nothing had failed
+ * @property {string} uptime changes with each failure of the brokers
+ * @property {boolean} [hasStopped] true if a later wait found the members gone, although nothing had failed
  */
 
 /**
@@ -28,11 +30,16 @@ import { queueName } from './queues.js'
 export class History {
   /** The number of the last poll. */
   polls = 0
-
-  /** @type {Map<string, LastSeen & { group: Group, topicIds: Map<string, string | undefined> }>} */
-  #groups = new Map()
+  lastPollWithQueues = 0
+  #resetAt = 0
 
   /** @type {Map<string, LastSeen>} */
+  #groups = new Map()
+
+  /**
+   * The queues that have had a reader, each with the start time of the queue server that knew of it.
+   * @type {Map<string, number>}
+   */
   #queues = new Map()
 
   /** @type {Map<string, Start & { topicId: string }>} */
@@ -44,6 +51,10 @@ export class History {
    */
   note({ number, logs, groups, server, brokersUptime }) {
     this.polls = number
+    if (logs.resetAt > this.#resetAt) {
+      for (const notes of [this.#groups, this.#queues, this.#starts]) notes.clear()
+      this.#resetAt = logs.resetAt
+    }
 
     for (const group of groups.all) {
       if (group.members.length === 0) continue
@@ -55,47 +66,34 @@ export class History {
     for (const [key, { topicId }] of logs.newest ? this.#starts : [])
       if (!existing.has(topicId)) this.#starts.delete(key)
 
-    for (const queue of server?.work.queues ?? [])
-      if (queue.consumers.length > 0 || queue.expectsConsumer)
-        this.#queues.set(queueName(queue), { poll: number, uptime: String(server?.startedAt) })
-  }
-
-  forgetQueues() {
-    this.#queues.clear()
+    if (!server) return
+    for (const queue of server.work.queues) {
+      const name = queueName(queue)
+      if (queue.consumers.length > 0) this.lastPollWithQueues = number
+      if (queue.consumers.length > 0 || hasHadReader(queue)) this.#queues.set(name, server.startedAt)
+      else if (this.#queues.get(name) === server.startedAt) this.#queues.delete(name)
+    }
   }
 
   /**
-   * The groups that have lost their members but are expected to get them back, as they were last seen.
+   * The groups whose members left during this wait, or after a failure. In both cases, clients come back by themselves.
    * @param {Poll} poll
    * @param {(name: string) => boolean} isEmpty
    */
   expectedGroups({ firstOfWait, brokersUptime }, isEmpty) {
-    const empty = [...this.#groups.values()].filter(({ group }) => isEmpty(group.name))
-    const expected = empty.filter((lastSeen) => isExpected(lastSeen, firstOfWait, brokersUptime))
-    return expected.map(({ group }) => group)
+    const isExpected = (/** @type {LastSeen} */ seen) =>
+      seen.poll >= firstOfWait || !(seen.hasStopped ??= seen.uptime === brokersUptime)
+    return [...this.#groups.values()].flatMap((seen) =>
+      isEmpty(seen.group.name) && isExpected(seen) ? seen.group : [],
+    )
   }
 
   /**
-   * True if a queue has lost its consumers but is expected to get them back.
-   * @param {Poll} poll
+   * True if a queue without readers had some before the queue server was restarted.
    * @param {Queue} queue
    */
-  expectsConsumer({ firstOfWait, server }, queue) {
-    const lastSeen = this.#queues.get(queueName(queue))
-    return lastSeen !== undefined && isExpected(lastSeen, firstOfWait, String(server?.startedAt))
-  }
-
-  /**
-   * The number of the last poll at which a queue had consumers.
-   * @param {Queue} queue
-   */
-  lastSeen(queue) {
-    return this.#queues.get(queueName(queue))?.poll
-  }
-
-  /** @param {Poll} poll */
-  hasSeenQueuesInWait({ firstOfWait }) {
-    return [...this.#queues.values()].some(({ poll }) => poll >= firstOfWait)
+  hasLostReaders(queue) {
+    return this.#queues.has(queueName(queue))
   }
 
   /**
@@ -130,16 +128,4 @@ export class History {
   noteStart(group, { log }, start) {
     this.#starts.set(`${log.topicId} ${log.partition} ${group.name}`, { ...start, topicId: log.topicId })
   }
-}
-
-/**
- * True if the consumers left during this wait, or after a failure. In both cases, clients come back by themselves.
- * @param {LastSeen} lastSeen
- * @param {number} firstOfWait the number of the wait's first poll
- * @param {string} uptime
- */
-function isExpected(lastSeen, firstOfWait, uptime) {
-  if (lastSeen.poll >= firstOfWait) return true
-  lastSeen.hasStopped ??= lastSeen.uptime === uptime
-  return !lastSeen.hasStopped
 }

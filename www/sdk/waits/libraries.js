@@ -1,12 +1,12 @@
 // Client libraries that, by default, commit or acknowledge a message before its handler has finished.
 //
-// A broker can't tell from their requests whether that default was changed. So the waits warn whenever they meet such a
-// library, unless the test says with `trust` that it has the right setting.
+// A broker can't tell from their requests whether that default was changed. So such a library is a blind spot,
+// unless the test says with `trust` that it has the right setting.
 
 /** @import { Consumer, Reader } from './progress.js' */
 
 /**
- * The two parts of the warning about a library that acknowledges early.
+ * The two parts of the message about a library that acknowledges early.
  * @typedef {object} EarlyAck
  * @property {string} habit what the library does by default
  * @property {string} advice the setting that helps
@@ -60,6 +60,18 @@ export function earlyAckOf({ client, hasGotMessages, hasAckedOutsideTransaction 
       advice: 'Use a transacted session (sessionTransacted=true in Spring)',
     }
   return undefined
+}
+
+/**
+ * What to do about the lag of a consumer that is running.
+ * @param {Reader} reader
+ */
+export function lagAdvice({ software, clientId }) {
+  if (software !== 'tabmq')
+    return "If the handlers have finished, shorten the consumer's commit interval (auto.commit.interval.ms, or commit.interval.ms in Kafka Streams)"
+  if (clientId === 'tabmq-upstream')
+    return "The outbox keeps these records until its server accepts them, and the error in the outbox's state says why"
+  return 'If the handlers have finished, commit their records, or shorten autoCommitInterval'
 }
 
 /**

@@ -32,6 +32,9 @@ export class Logs {
   /** True if a client other than tabmq's own has fetched, and is still connected. */
   hasForeignReaders
 
+  /** When the brokers were last reset, or 0. */
+  resetAt
+
   #topics
   #logs
 
@@ -58,6 +61,7 @@ export class Logs {
     const current = brokers.filter(({ metadataOffset }) => metadataOffset !== null)
     current.sort((one, other) => Number(other.metadataOffset) - Number(one.metadataOffset))
     this.newest = current.at(0)
+    this.resetAt = Math.max(0, ...brokers.map(({ resetAt = 0 }) => resetAt))
     this.#topics = new Map(this.newest?.topics.map((topic) => [topic.name, topic]))
 
     const logs = current.flatMap((broker) => broker.logs)
@@ -172,6 +176,3 @@ function readsCommitted(log, clientId) {
   const deciding = open.length > 0 ? open : readers
   return deciding.length > 0 && deciding.every(({ readCommitted }) => readCommitted)
 }
-
-/** @param {{ topic: string, index: number }} partition */
-export const partitionName = ({ topic, index }) => `partition ${index} of '${topic}'`

@@ -8,6 +8,7 @@ import { INT_MAX, TabmqOptionError, abortSignal, by, check, flag, text, whole } 
  * The options that always have a value after the check.
  * @typedef {object} Defaults
  * @property {boolean} strict
+ * @property {number} timeout
  * @property {ConsumerSelector[]} except
  * @property {ConsumerSelector[]} trust
  */
@@ -42,8 +43,8 @@ const DRAINED = {
   vhost: name,
   except: by(selectors, []),
   trust: by(selectors, []),
-  strict: by(flag, false),
-  timeout: whole(1, INT_MAX),
+  strict: by(flag, true),
+  timeout: by(whole(1, INT_MAX), 30_000),
   signal: abortSignal,
 }
 const WAIT_FOR = { ...DRAINED, consumers: by(whole(1, INT_MAX), 1) }

@@ -54,6 +54,8 @@ export interface BrokerProgress {
   /** See `Turns`. */
   turns?: number
   date: number
+  /** When it was last reset, or 0. */
+  resetAt?: number
   /** The end of its metadata log. Null if its metadata may be outdated. */
   metadataOffset: number | null
   registrations: { epoch: number; isActive: boolean }[]
@@ -78,6 +80,8 @@ export interface Log {
   start: number
   end: number
   readers: Reader[]
+  /** The readers of tabmq's own consumers without a group, which are not among `readers`. */
+  groupless?: Reader[]
   /** The state of each share group that reads the partition. See src/kafka/share/progress.rs. */
   shares: { group: string; start: number; hasBegun: boolean; readCommitted: boolean; members: string[] }[]
 }
@@ -87,6 +91,8 @@ export interface Reader {
   clientId: string
   /** The name of the client's library, or empty. */
   software: string
+  /** The client's address, tab or worker. */
+  host: string
   isOpen: boolean
   /** True if it is open, and its last fetch included this partition. */
   isFetching: boolean
@@ -145,6 +151,10 @@ export interface GroupClient {
   clientId: string
   /** False for a consumer that assigns itself partitions, and for an admin client. */
   hasJoined: boolean
+  /** True if it has asked for the offsets in a way that admin clients don't. */
+  hasAskedAsConsumer: boolean
+  /** True if it has committed without being a member. */
+  hasCommitted: boolean
   /** The time at which the client asked to leave the group. Null for a member that was removed, or has crashed. */
   leftAt: number | null
   isConnected: boolean
@@ -159,8 +169,6 @@ export interface ServerProgress {
   startedAt: number
   isBlocked: boolean
   work: {
-    /** By the queue server's clock, which `advanceTime` moves. */
-    date: number
     /** True while a message is between two queues, or a change is not stored. */
     isMoving: boolean
     jmsVhost: string
@@ -195,12 +203,12 @@ export interface Queue {
   isForReplies: boolean
   /** True if it gets the messages of the request's topic or exchange. */
   isBound: boolean
-  /** True if an injected fault has cut a consumer off, and none has come since. */
-  expectsConsumer: boolean
   consumers: Consumer[]
   lastReader: LastReader | null
   ready: number
   unacked: number
+  /** The ids of the first jobs among the unacknowledged messages. */
+  runningJobs?: string[]
   /** The ids of its topic readers. */
   topicReaders: number[]
   published: number
@@ -217,17 +225,11 @@ export interface Consumer {
   hasAckedOutsideTransaction: boolean
 }
 
-/** The client that has last cancelled a consumer or called `get`. */
+/** The client that has last cancelled a consumer or called `get`, since the last reset. */
 export interface LastReader {
   client: Client
-  /** By the queue server's clock. */
-  at: number
   /** True while its channel or session is open. */
   isOpen: boolean
-  /** The queue's `published` at that time. */
-  published: number
-  /** True for a `get`. */
-  isPolling: boolean
   hasAutoAcked: boolean
 }
 

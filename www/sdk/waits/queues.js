@@ -1,13 +1,12 @@
 // Checks whether the messages of a queue are finished. This covers the queues of RabbitMQ's and ActiveMQ's clients, and
 // those of jobs.
-import { MAY_COME_BACK, selectorText } from './findings.js'
+import { optionText } from './findings.js'
 import { earlyAckOf, isCeleryControlQueue, manualAckAdvice } from './libraries.js'
-import { partitionName } from './logs.js'
 import { isSelected } from './options.js'
-import { PATIENCE_MS } from './patience.js'
+import { lagReason, workByPartition } from './partitions.js'
 
 /** @import { Options } from './options.js' */
-/** @import { Client, LastReader, Queue } from './progress.js' */
+/** @import { Client, Queue } from './progress.js' */
 /** @import { Poll } from './waits.js' */
 
 /** @param {{ name: string, vhost?: string | undefined }} queue */
@@ -19,15 +18,19 @@ function clientName({ id, product, protocol, address }) {
 }
 
 /**
- * The option that leaves out a queue, for a warning. A generated queue name would differ in the next run, so the text
- * then suggests the client id.
+ * The selector that names a queue. A generated name would differ in the next run, so a client's id is then better.
+ * @param {Queue} queue
+ * @param {Client} [client]
+ */
+const selectorOf = ({ name }, client) =>
+  name.startsWith('amq.gen-') && client?.id ? { clientId: client.id } : { queue: name }
+
+/**
+ * True if a client has cancelled a consumer or called `get`. It may be shutting down or reconnecting, or may subscribe
+ * anew for each message, so the queue's messages still count.
  * @param {Queue} queue
  */
-function exceptText({ name }) {
-  return name.startsWith('amq.gen-')
-    ? "its connection's name in except: [{ clientId }]"
-    : selectorText('except', 'queue', name)
-}
+export const hasHadReader = ({ lastReader }) => lastReader !== null && !lastReader.client.isShovel
 
 /**
  * The fields by which `except` and `trust` can select a queue's consumer.
@@ -54,67 +57,12 @@ export function isExcepted({ except }, queue) {
  * @param {string} [remark] is appended to each reason
  */
 export function checkQueue(poll, queue, remark = '') {
-  noteCounters(poll, queue)
+  const { findings } = poll
+  findings.counters.push(queue.id, queue.published, queue.delivered)
   checkAcks(poll, queue)
 
-  const reasons = messagesLeft(poll, queue)
-  if (queue.isStream && queue.consumers.length === 0) reasons.push(`${queueName(queue)} is a stream without consumers`)
-  poll.findings.pending.push(...reasons.map((reason) => reason + remark))
-}
-
-/**
- * Checks a queue that has no consumer at present. Its last one may be shutting down or reconnecting, or may subscribe
- * anew for each message. It may also have stopped for good, so the work is doubtful.
- * @param {Poll} poll
- * @param {Queue} queue
- */
-export function checkQueueWithoutConsumer(poll, queue) {
-  const { server, history, findings } = poll
-  const { lastReader } = queue
-  if (!lastReader || lastReader.client.isShovel) return
-  checkAcks(poll, queue)
-
-  const reasons = messagesLeft(poll, queue)
-  if (reasons.length === 0) return noteCounters(poll, queue)
-
-  const { client, at } = lastReader
-  const patienceMs = patienceFor(queue, lastReader)
-  const message =
-    `drained has stopped waiting for ${queueName(queue)}, which has messages left. Its last reader, ${clientName(client)}, ` +
-    `has ${queue.unacked > 0 ? 'not acknowledged a message' : 'not come back'}. ` +
-    `Pass strict: true to wait for it, or ${exceptText(queue)} to leave the queue out.`
-  findings.addDoubt({
-    blindSpot: { kind: 'unfinished', message, ...subjectOf(queue, client) },
-    reasons: reasons.map((reason) => reason + MAY_COME_BACK),
-    progress: `${queue.delivered} ${queue.unacked} ${at}`,
-    // The episode ignores progress. Otherwise a test that reads the app's output would lose this time in every wait.
-    episode: `${queue.id} ${client.id} ${patienceMs} ${history.lastSeen(queue)}`,
-    patienceMs,
-    // `advanceTime` moves the server's clock, but gives a handler no time.
-    idleMs: queue.unacked > 0 ? 0 : Number(server?.work.date) - at,
-  })
-}
-
-/**
- * How long to wait for a queue's last reader to come back, in ms.
- * @param {Queue} queue
- * @param {LastReader} lastReader
- */
-function patienceFor({ ready, unacked, published }, lastReader) {
-  // A reader that polls with `get` is usually the test itself.
-  if (lastReader.isPolling) return PATIENCE_MS.short
-  if (unacked > 0) return PATIENCE_MS.shutdown
-
-  const hasOlderMessages = ready > published - lastReader.published
-  return hasOlderMessages ? PATIENCE_MS.long : PATIENCE_MS.short
-}
-
-/**
- * @param {Poll} poll
- * @param {Queue} queue
- */
-function noteCounters({ findings }, { id, published, delivered }) {
-  findings.counters.push(id, published, delivered)
+  const { client } = queue.consumers.at(0) ?? queue.lastReader ?? {}
+  for (const reason of messagesLeft(poll, queue)) findings.addWork(reason + remark, selectorOf(queue, client))
 }
 
 /**
@@ -122,14 +70,16 @@ function noteCounters({ findings }, { id, published, delivered }) {
  * @param {Poll} poll
  * @param {Queue} queue
  */
-function messagesLeft({ server, logs, findings }, queue) {
-  const { ready, unacked, isPaused } = queue
+function messagesLeft(poll, queue) {
+  const { server, logs } = poll
+  const { ready, unacked, isPaused, runningJobs = [] } = queue
   const name = queueName(queue)
   const reasons = []
   if (ready + unacked > 0)
     reasons.push(
       `${name} ${isPaused ? 'is paused, and ' : ''}has ${ready} ready and ${unacked} unacknowledged messages`,
     )
+  for (const id of runningJobs) reasons.push(`the handler of job '${id}' has not finished`)
 
   for (const id of queue.topicReaders) {
     const reader = server?.topicReaders.find((reader) => reader.id === id)
@@ -141,22 +91,17 @@ function messagesLeft({ server, logs, findings }, queue) {
     const { topic } = reader
     const positions = reader.topicId === logs.idOf(topic) ? reader.positions : []
     const offsets = new Map(positions.map(({ partition, offset }) => [partition, offset]))
-
-    for (const index of logs.indexesOf(topic)) {
-      const log = logs.partition(topic, index)?.log
-      const lag = log && logs.lag(log, offsets.get(index) ?? 0, true)
-      if (log && lag === 0) findings.counters.push(log.epoch, log.end)
-      else
-        reasons.push(
-          `${name} ${log ? `has a lag of ${lag} in` : 'waits for a leader of'} ${partitionName({ topic, index })}`,
-        )
-    }
+    reasons.push(
+      ...workByPartition(poll, name, [topic], ({ log, index }) =>
+        lagReason(logs.lag(log, offsets.get(index) ?? 0, true)),
+      ),
+    )
   }
   return reasons
 }
 
 /**
- * Warns of the consumers whose acks don't show that their work is finished.
+ * Adds a blind spot for the consumers whose acks don't show that their work is finished.
  * @param {Poll} poll
  * @param {Queue} queue
  */
@@ -172,7 +117,7 @@ function checkAcks({ findings, options }, queue) {
     if (!hasAutoAcked) continue
     const message =
       `drained can't see when ${clientName(client)} has finished a message of ${name}, because it uses automatic acks. ` +
-      `${manualAckAdvice(client.protocol)}. If it is the test's own consumer, pass ${exceptText(queue)}.`
+      `${manualAckAdvice(client.protocol)}. If it is the test's own consumer, pass ${optionText('except', selectorOf(queue, client))}.`
     findings.addBlindSpot({ kind: 'autoAck', message, ...subjectOf(queue, client) })
   }
 
@@ -181,8 +126,8 @@ function checkAcks({ findings, options }, queue) {
     const subject = subjectOf(queue, consumer.client)
     if (!library || consumer.hasAutoAcked || isSelected(options.trust, subject)) continue
     const message =
-      `drained may resolve while ${clientName(consumer.client)} is still working on a message of ${name}: ${library.habit}. ` +
-      `${library.advice}. If it acknowledges only after its work, pass ${selectorText('trust', 'queue', queue.name)}.`
+      `drained can't see when ${clientName(consumer.client)} has finished a message of ${name}: ${library.habit}. ` +
+      `${library.advice}. If it acknowledges only after its work, pass ${optionText('trust', selectorOf(queue, consumer.client))}.`
     findings.addBlindSpot({ kind: 'earlyAck', message, ...subject })
   }
 }

@@ -9,7 +9,7 @@ import { oncePer } from './once.js'
 /** @import { Poll } from './waits.js' */
 
 /**
- * Checks a partition for which a group has no commit, with the result of a `PartitionCheck`. The group has finished
+ * Checks a partition for which a group has no commit, as a `PartitionCheck`. The group has finished
  * only if no record follows the offset at which its member began.
  * @param {Poll} poll
  * @param {Group} group

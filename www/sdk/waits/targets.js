@@ -1,19 +1,9 @@
 // Finds the group or the queues that a wait names, or says why they are missing.
-import { append } from './groups.js'
-import { oncePer } from './once.js'
 import { queueName } from './queues.js'
 import { similar } from './similar.js'
 
 /** @import { Options } from './options.js' */
-/** @import { Queue } from './progress.js' */
 /** @import { Poll } from './waits.js' */
-
-const byName = oncePer((/** @type {Queue[]} */ queues) => {
-  /** @type {Map<string, Queue[]>} */
-  const named = new Map()
-  for (const queue of queues) append(named, queue.name, queue)
-  return named
-})
 
 /**
  * The queue with the name in the options, or those that get the messages of its JMS topic or its exchange.
@@ -22,9 +12,7 @@ const byName = oncePer((/** @type {Queue[]} */ queues) => {
 export function namedQueues({ server, options: { queue, vhost } }) {
   if (!server) return []
   const vhosts = vhost === undefined ? ['/', server.work.jmsVhost] : [vhost]
-  const { queues } = server.work
-  const named = queue ? (byName(queues).get(queue) ?? []) : queues.filter(({ isBound }) => isBound)
-  return named.filter((one) => vhosts.includes(one.vhost))
+  return server.work.queues.filter((one) => (queue ? one.name === queue : one.isBound) && vhosts.includes(one.vhost))
 }
 
 /** @param {Options} options */

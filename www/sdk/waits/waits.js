@@ -5,61 +5,32 @@
 // queue counters. Those numbers only grow, so there was a moment between the two polls at which everything was
 // finished. `drained` then also allows for messages that have yet to reach a broker (`GracePeriod`).
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
-import { mayLinger, withPromptCommits } from '../kafka/index.js'
+import { localReaders, mayLinger, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
-import { Findings, keyOf } from './findings.js'
+import { Findings, blindSpotsText } from './findings.js'
 import { History } from './history.js'
 import { drainedOptions, waitForOptions } from './options.js'
 import { GracePeriod, PollBudget } from './pace.js'
-import { StallTimer } from './patience.js'
 import { checkReady } from './ready.js'
 import { SharedPolls } from './shared-polls.js'
 
-/** @import { BlindSpot } from '../index.js' */
-/** @import { Reason } from './findings.js' */
 /** @import { Options } from './options.js' */
-/** @import { PollTiming } from './pace.js' */
 /** @import { Owner, Snapshot } from './shared-polls.js' */
 
 /**
- * What a wait adds to a snapshot of the cluster before it checks it.
- * @typedef {object} WaitState
- * @property {number} firstOfWait the number of this wait's first poll
+ * All that a check needs. `firstOfWait` is the number of the wait's first poll.
+ * @typedef {Snapshot & { firstOfWait: number, options: Options, history: History, findings: Findings }} Poll
+ */
+
+/**
+ * One call of `waitFor` or `drained`.
+ * @typedef {object} Wait
  * @property {Options} options
- * @property {History} history
- * @property {Findings} findings
- */
-
-/**
- * All that a check needs: the cluster's state at one poll, and the findings to which it adds.
- * @typedef {Snapshot & WaitState} Poll
- */
-
-/**
- * What sets `waitFor` and `drained` apart.
- * @typedef {object} WaitKind
  * @property {string} failure the start of the error message after a timeout
  * @property {(poll: Poll) => void} check
  * @property {boolean} hasGrace true if the wait ends with a `GracePeriod`
  */
-
-/**
- * What a wait has found so far, from which a timeout builds its result or its error.
- * @typedef {object} Status
- * @property {Reason[]} reasons why the wait goes on
- * @property {string[]} advice what the user can do about it
- * @property {BlindSpot[]} [blindSpots] its result if it ended now. Absent while work is pending
- */
-
-const DEFAULT_TIMEOUT_MS = 30_000
-/** The most reasons in an error. */
-const SHOWN_MAX = 10
-/** The most warnings that one cluster prints. */
-const WARNINGS_MAX = 1000
-
-const DOUBT_ADVICE =
-  "If that consumer has stopped on purpose, or is the test's own, leave it out with the option except."
 
 /** The waits of one cluster in one tab or process, and what they share. */
 export class Waits {
@@ -75,19 +46,7 @@ export class Waits {
   #polls = new Map()
 
   /**
-   * The doubtful work that a wait has given up on. See `StallTimer`.
-   * @type {Map<string, string>}
-   */
-  #givenUp = new Map()
-
-  /**
-   * The keys of the blind spots that were printed.
-   * @type {Set<string>}
-   */
-  #warned = new Set()
-
-  /**
-   * @param {Owner} owner
+   * @param {Owner & { clientHost: () => string }} owner `clientHost` names this thread's clients to the brokers
    * @param {AbortSignal} closed
    * @param {Map<object, string>} jobWorkers this tab's job workers, with the names of their queues
    */
@@ -102,71 +61,48 @@ export class Waits {
     const options = waitForOptions(given)
     /** @param {Poll} poll */
     const check = (poll) => checkReady(poll, options.consumers)
-    return this.#wait({ failure: 'The consumers were not ready', check, hasGrace: false }, options)
+    return this.#wait({ options, failure: 'The consumers were not ready', check, hasGrace: false })
   }
 
   /** @param {unknown} given */
   drained(given) {
     const options = drainedOptions(given)
     /** @param {Poll} poll */
-    const check = (poll) => checkDrained(poll, [...this.#jobWorkers.values()])
-    return withPromptCommits(() => this.#wait({ failure: 'The work was not finished', check, hasGrace: true }, options))
-  }
-
-  /** Call it when a reset has deleted the queues, whose names the next test may use again. */
-  forgetQueues() {
-    this.#history.forgetQueues()
-  }
-
-  /** Call it after a reset, so that the next test's waits don't skip doubtful work that earlier waits gave up on. */
-  renewPatience() {
-    this.#givenUp.clear()
-  }
-
-  /**
-   * @param {WaitKind} goal
-   * @param {Options} options
-   */
-  async #wait(goal, options) {
-    const { timeout = DEFAULT_TIMEOUT_MS, signal, strict } = options
-    const ended = new AbortController()
-    /** @type {Status} */
-    const status = { reasons: ['the cluster has not answered'], advice: [] }
-
-    const polling = () => this.#pollUntilDone(goal, options, status, ended.signal)
-    const timeoutError = () => new KafkaJSTimeout(`${goal.failure} within ${timeout} ms: ${explain(status)}`)
-    try {
-      await asking(() => within(timeout, polling(), timeoutError), signal)
-    } catch (error) {
-      // Doubtful work alone fails only a strict wait, however short the timeout is.
-      const isOnlyDoubtful = error instanceof KafkaJSTimeout && status.blindSpots && !strict
-      if (!isOnlyDoubtful) throw error
-    } finally {
-      ended.abort()
-    }
-
-    const { blindSpots = [] } = status
-    if (strict && blindSpots.length > 0) {
-      const messages = blindSpots.slice(0, SHOWN_MAX).map(({ message }) => message)
-      throw Object.assign(new KafkaJSNonRetriableError(`The wait is strict, but ${messages.join(' Also, ')}`), {
-        blindSpots,
+    const check = (poll) =>
+      checkDrained(poll, {
+        host: this.#owner.clientHost(),
+        readers: localReaders(this.#closed),
+        jobQueues: [...this.#jobWorkers.values()],
       })
-    }
+    return withPromptCommits(() => this.#wait({ options, failure: 'The work was not finished', check, hasGrace: true }))
+  }
 
-    for (const blindSpot of blindSpots) this.#warnOnce(blindSpot)
+  /** @param {Wait} wait */
+  async #wait(wait) {
+    const { timeout, signal, strict, group, queue } = wait.options
+    const ended = new AbortController()
+    let findings = new Findings()
+    findings.pending.push('the cluster has not answered')
+
+    const polling = () => this.#pollUntilDone(wait, (latest) => (findings = latest), ended.signal)
+    const timeoutError = () =>
+      new KafkaJSTimeout(`${wait.failure} within ${timeout} ms: ${findings.explain(!group && !queue)}`)
+    await asking(() => within(timeout, polling(), timeoutError), signal).finally(() => ended.abort())
+
+    const { blindSpots } = findings
+    if (strict && blindSpots.length > 0)
+      throw Object.assign(new KafkaJSNonRetriableError(blindSpotsText(blindSpots)), { blindSpots })
     return { blindSpots }
   }
 
   /**
-   * @param {WaitKind} goal
-   * @param {Options} options
-   * @param {Status} status is updated after each poll, so that a timeout can report it
+   * @param {Wait} wait
+   * @param {(findings: Findings) => void} report is called after each poll
    * @param {AbortSignal} ended
    */
-  async #pollUntilDone({ check, hasGrace }, options, status, ended) {
+  async #pollUntilDone({ options, check, hasGrace }, report, ended) {
     const history = this.#history
     const firstOfWait = history.polls + 1
-    const stallTimer = new StallTimer(this.#givenUp, options.timeout)
     const budget = new PollBudget()
 
     /**
@@ -175,76 +111,48 @@ export class Waits {
      */
     let lastClean
 
-    /** @type {PollTiming} */
+    /** @type {import('./pace.js').PollTiming} */
     let pace = { pauseMs: 0, needsTurn: false }
 
     for (;;) {
-      const snapshot = await this.#nextSnapshot(options, pace, status, ended)
+      const findings = new Findings()
+      const next = this.#pollsFor(options).next(pace, ended)
+      // A poll fails while another tab takes the cluster over.
+      const snapshot = await next.catch((error) => {
+        if (error.message.includes('is nothing that one tab can ask'))
+          throw new KafkaJSNonRetriableError('The tab or process that runs the cluster has an older tabmq: reload it')
+        return void findings.pending.push(error.message)
+      })
+      this.#closed.throwIfAborted()
       if (ended.aborted) return
 
+      if (snapshot) check({ ...snapshot, firstOfWait, options, history, findings })
+      report(findings)
       const pauseMs = budget.spend(snapshot)
-      pace = { pauseMs, needsTurn: true }
-      if (!snapshot) continue
-
-      const poll = { ...snapshot, firstOfWait, options, history, findings: new Findings() }
-      check(poll)
-      const { pending, doubts, blindSpots, advice, counters } = poll.findings
-      const now = poll.logs.newest?.date ?? 0
-      const awaited = options.strict ? [...doubts.values()] : stallTimer.stillAwaited(doubts, now)
-
-      const reasons = [...pending, ...awaited.flatMap(({ reasons }) => reasons)]
-      status.reasons = reasons.length > 0 ? reasons : ['messages are still being sent']
-      status.advice = advice.size === 0 && awaited.length > 0 ? [DOUBT_ADVICE] : [...advice]
-      delete status.blindSpots
-      if (pending.length > 0) {
+      if (!snapshot || findings.pending.length > 0) {
+        pace = { pauseMs, needsTurn: !findings.hasLocalWork }
         lastClean = undefined
         continue
       }
 
       // No work is pending, but that counts only if the next poll finds the same state.
-      const state = JSON.stringify([poll.brokersUptime, poll.server?.startedAt, counters, ...doubts.keys()])
+      const state = JSON.stringify([snapshot.brokersUptime, snapshot.server?.startedAt, findings.counters])
       if (state !== lastClean?.state) {
         pace = { pauseMs: lastClean ? pauseMs : 0, needsTurn: false, isConfirming: hasGrace }
         lastClean = { state, grace: new GracePeriod(snapshot) }
         continue
       }
 
+      // A cluster without activity ends the grace period early, unless records may linger in a producer, as they do by
+      // default in the Java client and librdkafka.
       const { grace } = lastClean
       grace.note(snapshot)
-      status.blindSpots = [...blindSpots.values(), ...[...doubts.values()].map(({ blindSpot }) => blindSpot)]
-      if (awaited.length > 0) continue
-
-      // A cluster without activity usually ends the grace period early. But that proves nothing about the handlers of a
-      // blind spot or of an excepted consumer, nor about records that linger in a producer, as they do by default in
-      // the Java client and librdkafka.
-      const hasUnseenHandlers = status.blindSpots.length > 0 || options.except.length > 0
-      const trustsQuiet = !hasUnseenHandlers && !mayLinger() && !poll.logs.hasForeignReaders
+      const trustsQuiet = !mayLinger() && !snapshot.logs.hasForeignReaders
       if (!hasGrace || grace.isOver || (trustsQuiet && grace.isQuiet)) return
 
       const quietPauseMs = grace.hasSeenTurn ? Math.min(pauseMs, grace.leftMs) : 0
       pace = { pauseMs: trustsQuiet ? quietPauseMs : grace.leftMs, needsTurn: false, isConfirming: true }
     }
-  }
-
-  /**
-   * Waits for the next poll. Returns undefined if it has failed, as it does while another tab takes the cluster over.
-   * @param {Options} options
-   * @param {PollTiming} pace
-   * @param {Status} status
-   * @param {AbortSignal} ended
-   */
-  async #nextSnapshot(options, pace, status, ended) {
-    const next = this.#pollsFor(options).next(pace, ended)
-    const snapshot = await next.catch((error) => {
-      if (error.message.includes('is nothing that one tab can ask'))
-        throw new KafkaJSNonRetriableError('The tab or process that runs the cluster has an older tabmq: reload it')
-      status.reasons = [error.message]
-      delete status.blindSpots
-      return undefined
-    })
-
-    this.#closed.throwIfAborted()
-    return snapshot
   }
 
   /** @param {Options} options */
@@ -255,22 +163,4 @@ export class Waits {
     this.#polls.set(key, polls)
     return polls
   }
-
-  /** @param {BlindSpot} blindSpot */
-  #warnOnce(blindSpot) {
-    const key = keyOf(blindSpot)
-    if (this.#warned.has(key) || this.#warned.size >= WARNINGS_MAX) return
-    this.#warned.add(key)
-    console.warn(`tabmq: warning: ${blindSpot.message}`)
-  }
-}
-
-/**
- * The reasons and the advice, as the text of an error.
- * @param {Status} status
- */
-function explain({ reasons, advice }) {
-  const more = reasons.length > SHOWN_MAX ? [`and ${reasons.length - SHOWN_MAX} more`] : []
-  const shown = reasons.slice(0, SHOWN_MAX).map((reason) => (typeof reason === 'string' ? reason : reason()))
-  return [[...shown, ...more].join('; '), ...advice].join('. ')
 }
