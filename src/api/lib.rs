@@ -25,6 +25,7 @@ pub use tabmq_base::config::Profile;
 pub use tcp::{TcpCluster, TcpClusterBuilder};
 #[cfg(feature = "web")]
 pub use web::{
-    Admin, Cluster, ClusterBuilder, Committer, Consumer, ConsumerBuilder, Delivery, Event, Events,
-    Fault, InjectedFault, Message, Messages, NewTopic, Partition, Producer, Record, Wait,
+    Admin, Cluster, ClusterBuilder, Committer, Consumer, ConsumerBuilder, ConsumerSelector,
+    Delivery, Event, Events, Fault, InjectedFault, Message, Messages, NewTopic, Partition,
+    Producer, Record, Wait,
 };

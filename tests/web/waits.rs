@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tabmq::{Cluster, Error, ErrorKind, Record};
+use tabmq::{Cluster, ConsumerSelector, Error, ErrorKind, Record};
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::support::{read, texts};
@@ -41,6 +41,8 @@ async fn a_group_is_drained_when_it_has_committed_what_was_sent_after_it_was_rea
             .contains("a lag of 1 in partition 0 of 'orders'. If the handlers"),
         "{error}"
     );
+    let billing = ConsumerSelector::Group("billing".into());
+    cluster.drained().except(billing).await?;
     let error = cluster
         .wait_for("billing", 2)
         .timeout(second)

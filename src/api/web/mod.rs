@@ -20,4 +20,4 @@ pub use events::{Event, Events};
 pub use faults::{Fault, InjectedFault};
 pub use messages::{Message, Messages};
 pub use producer::{Delivery, Producer, Record};
-pub use waits::Wait;
+pub use waits::{ConsumerSelector, Wait};

@@ -29,6 +29,21 @@ struct Options {
     #[serde(skip_serializing_if = "Option::is_none")]
     consumers: Option<u32>,
     timeout: Option<u32>,
+    except: Vec<ConsumerSelector>,
+    trust: Vec<ConsumerSelector>,
+}
+
+/// Names the consumers that a [`Wait`] leaves out or trusts.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub enum ConsumerSelector {
+    /// Those of a Kafka group.
+    Group(String),
+    /// Those of a queue.
+    Queue(String),
+    /// Those with a client id or a connection's name.
+    ClientId(String),
 }
 
 impl Wait {
@@ -46,6 +61,19 @@ impl Wait {
     /// Waits only for this group.
     pub fn group(mut self, group: impl Into<String>) -> Self {
         self.options.group = Some(group.into());
+        self
+    }
+
+    /// Leaves out consumers, such as one that has stopped on purpose.
+    pub fn except(mut self, consumers: ConsumerSelector) -> Self {
+        self.options.except.push(consumers);
+        self
+    }
+
+    /// Says that consumers commit or acknowledge only after their work, although their library's
+    /// default differs.
+    pub fn trust(mut self, consumers: ConsumerSelector) -> Self {
+        self.options.trust.push(consumers);
         self
     }
 
