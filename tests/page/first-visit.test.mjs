@@ -47,6 +47,12 @@ test('a first visitor sends a message with one Enter, and gets to a killed leade
   await enter('hello')
   await says(page, '.pic-received .own', /^hello$/)
   assert.equal(await page.evaluate(() => globalThis.clicks), 0)
+  const { resources } = await page.evaluate(() =>
+    globalThis.tabmq.admin.describeConfigs({
+      resources: [{ type: 2, name: 'coffee-orders', configNames: ['retention.ms'] }],
+    }),
+  )
+  assert.equal(resources[0].configEntries[0].configValue, '604800000', "the demo topic has Kafka's week")
 
   await press('New topic')
   await page.waitForSelector('.play-new-topic input:focus')

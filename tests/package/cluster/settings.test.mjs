@@ -46,17 +46,24 @@ test('opening a cluster changes only the settings that it names', LONG, async (t
   })
 })
 
-test('a tab that inherits the brokers goes on with the stored settings', LONG, async (t) => {
-  const { site, browser, page, reopen } = await start(t)
-  const settings = await reopen({ profile: 'lab', config: { 'log.retention.ms': -1 } })
-  const other = await browser.open(site.blank)
-  const warned = other.waitForEvent('console', (line) => /have no effect: log\.retention\.ms/.test(line.text()))
-  assert.equal(await inTab(other, 'shop', 'open', { name: 'shop', config: { 'log.retention.ms': 1 } }), 'joined')
-  await warned
-  await page.close()
-  await other.waitForFunction(() => globalThis.cluster.role === 'owner')
-  await other.evaluate(() => globalThis.cluster.kafka().admin().listTopics())
-  assert.deepEqual(await other.evaluate(() => globalThis.cluster.settings), settings)
+test('a stored cluster asks for persistent storage, unless the browser would prompt', LONG, async (t) => {
+  const { page } = await start(t)
+  const requestsOf = (options, userAgent = 'Chrome/140.0') =>
+    page.evaluate(
+      async ([options, userAgent]) => {
+        let requests = 0
+        Object.defineProperty(navigator, 'userAgent', { value: userAgent, configurable: true })
+        navigator.storage.persist = async () => ++requests > 0
+        const { createCluster } = await import(String('/sdk/index.js'))
+        await (await createCluster(options)).close()
+        return requests
+      },
+      [options, userAgent],
+    )
+  assert.deepEqual(
+    [await requestsOf({}), await requestsOf({ storage: 'memory' }), await requestsOf({}, 'Firefox/140.0')],
+    [1, 0, 0],
+  )
 })
 
 test("no address of the page changes an app's cluster", { timeout: 180_000 }, async (t) => {

@@ -365,6 +365,7 @@ test('the outbox asks for persistent storage and tells whether it has it; a work
   // As in Firefox, whose user does not answer.
   const asked = await page.evaluateHandle(() => {
     const asked = []
+    Object.defineProperty(navigator, 'userAgent', { value: 'Firefox/140.0' })
     navigator.storage.persist = () => new Promise((resolve) => asked.push(resolve))
     return asked
   })

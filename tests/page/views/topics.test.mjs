@@ -144,10 +144,11 @@ test('the page of a topic', { timeout: 210_000 }, async (t) => {
         page.$$eval(`tr[data-key="${name}"] td`, (cells) =>
           cells.slice(0, 3).map((cell) => cell.textContent.trim().replace(/\s+/g, ' ')),
         )
-      await becomes(() => row('retention.ms'), ['retention.ms', '604800000 7 days', '604800000 7 days'])
+      await becomes(() => row('retention.ms'), ['retention.ms', '-1 no limit', '-1 no limit'])
+      await becomes(() => row('delete.retention.ms'), ['delete.retention.ms', '86400000 1 day', '86400000 1 day'])
       await page.click('[data-config="retention.ms"]')
       await says(page, 'dialog [data-doc]', /Segments whose records are all older than this are deleted/)
-      assert.equal((await page.textContent('dialog')).split('604800000').length, 2, 'the default stands there once')
+      assert.equal((await page.textContent('dialog')).split('no limit').length, 2, 'the default stands there once')
       await page.fill('dialog [name=value]', '-7')
       assert.deepEqual(await violations(page), [])
       await page.click('dialog button.primary')
@@ -166,7 +167,7 @@ test('the page of a topic', { timeout: 210_000 }, async (t) => {
       await page.click('dialog button.primary')
       await page.waitForSelector('dialog', { state: 'detached' })
       await page.uncheck('[name=all-configs]')
-      await becomes(() => row('retention.ms'), ['retention.ms changed', '3600000 60 min', '604800000 7 days'])
+      await becomes(() => row('retention.ms'), ['retention.ms changed', '3600000 60 min', '-1 no limit'])
       const configs = await page.evaluate(() =>
         /** @type {any} */ (globalThis).tabmq.admin.describeConfigs({ resources: [{ type: 2, name: 'orders' }] }),
       )

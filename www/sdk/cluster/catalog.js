@@ -32,7 +32,6 @@ const VERSION = 2
  * @property {Settings | null} settings null until a program has opened the cluster and stored some
  * @property {Record<string, string>} [fromFiles] the configs among them that `--config-file` has set
  * @property {import('../events/losses.js').StoredLoss[]} [losses]
- * @property {string[]} [topicLayouts] the layouts that the option `topics` has asked for and got
  */
 
 /** @typedef {import('./settings.js').Settings} Settings */
@@ -152,15 +151,6 @@ export class Catalog {
   /** @param {StoredCatalog['losses']} losses */
   keepLosses(losses) {
     return this.#save({ losses })
-  }
-
-  get topicLayouts() {
-    return this.#stored.topicLayouts ?? []
-  }
-
-  /** @param {string[]} topicLayouts */
-  keepTopicLayouts(topicLayouts) {
-    return this.#save({ topicLayouts })
   }
 
   /**

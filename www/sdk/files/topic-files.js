@@ -14,6 +14,7 @@ import {
   tagOf,
   topicExists,
   whole,
+  withOnly,
 } from '../base/index.js'
 import { asking, needsModule } from '../platform/index.js'
 import { Kafka } from '../kafka/index.js'
@@ -52,7 +53,7 @@ export async function importTopic(cluster, topic, files, given) {
   const options = check(given, IMPORT)
   checkName(topic)
   /** @type {{ name: string, value: string }[]} */
-  const configEntries = options.configEntries
+  const configEntries = options.configEntries.map((entry) => withOnly(entry, ['name', 'value']))
   const own = Object.fromEntries(configEntries.map(({ name, value }) => [name, value]))
   const facts = await checkFiles(givenFiles(files), options)
   // The files don't say how long the topic kept its records, and Kafka's default would delete the old ones.

@@ -39,12 +39,12 @@ export interface ClusterOptions {
    * change. Without it, an existing cluster keeps its profile.
    *
    * 'test': Kafka's timeouts, but clients with their default settings join, rebalance and stop sooner. It is not
-   * stored, so pass it at each start, and in every tab. See docs/node/test-profile.md.
+   * stored, so pass it at each start. See docs/node/test-profile.md.
    */
   profile?: 'lab' | 'kafka' | 'test'
   /**
    * The version of Kafka whose defaults the brokers have, such as '3' or '3.9.1'; default '4'. It is not stored, so
-   * pass it at each start, and in every tab. See docs/node/versions.md.
+   * pass it at each start. See docs/node/versions.md.
    */
   kafkaVersion?: string | number
   /** The same for the version of RabbitMQ that the queue server follows, such as '3' or '3.13.7'; default '4'. */
@@ -56,7 +56,8 @@ export interface ClusterOptions {
   storage?: 'indexeddb' | 'memory'
   /**
    * Broker configs, with Kafka's names. As in Kafka, a new topic has one replica, and can't be used while that broker
-   * is down: `{ 'default.replication.factor': 3 }` gives it three.
+   * is down: `{ 'default.replication.factor': 3 }` gives it three. A stored cluster deletes no record and no offset by
+   * age unless you set a retention. In memory, Kafka's seven days apply.
    *
    * They are stored with the cluster. An existing cluster keeps those that are not named here; `null` removes one.
    *
@@ -67,12 +68,13 @@ export interface ClusterOptions {
   /**
    * Topics that are there from the start, and again after `reset`: 'NAME', 'NAME:PARTITIONS' or
    * 'NAME:PARTITIONS:REPLICAS', or as for `admin.createTopics`. A text may end with a cleanup policy, as in
-   * 'users:3:compact'. A topic that exists stays as it is.
+   * 'users:3:compact'. A topic that exists gets the named configs and further partitions, as with
+   * `admin.ensureTopics`. For fewer partitions or other replicas, the call rejects.
    */
   topics?: (string | TopicSpec)[]
   /**
-   * The id of a new cluster, 1 to 64 ASCII characters without spaces; by default a random one. A stored cluster keeps
-   * its own, with a warning.
+   * The cluster's id, 1 to 64 ASCII characters without spaces; by default a random one. A stored cluster with another
+   * id is refused.
    */
   clusterId?: string
   /** Node only: keeps the data in this folder, which one process can have open. See docs/operate/data.md. */
@@ -82,16 +84,17 @@ export interface ClusterOptions {
   /**
    * For a program that opens the clusters of other programs: a profile and configs that count only if the cluster has
    * no stored settings, because it is new or its release stored none. With `store: false` they count until it is
-   * closed, or until a tab with its own `profile` or `config` opens it, which then becomes the owner.
+   * closed, or until a tab with its own `profile` or `config` opens it.
    */
   defaults?: Pick<ClusterOptions, 'profile' | 'config'> & { store?: boolean }
   /**
    * What happens if several tabs open the cluster.
    *
-   * 'shared' (default): all tabs use the same brokers. The first tab is the owner: the brokers are its workers, with
-   * its `profile` and `config`. If it closes, crashes or stops responding, another tab becomes the owner and starts the
-   * brokers from storage. Producers and consumers in all tabs reconnect and continue. A tab with another version of
-   * tabmq gets a TabmqClusterInUseError that says which tab to reload.
+   * 'shared' (default): all tabs use the same brokers. The first tab is the owner: the brokers are its workers. A tab
+   * that names another `profile`, `config` or version takes over to apply it. If the owner closes, crashes or stops
+   * responding, another tab becomes the owner and starts the brokers from storage. Producers and consumers in all tabs
+   * reconnect and continue. A tab with another version of tabmq gets a TabmqClusterInUseError that says which tab to
+   * reload.
    *
    * 'exclusive': only one tab can open the cluster. The others get a TabmqClusterInUseError.
    *
@@ -278,8 +281,8 @@ export interface Cluster extends AsyncDisposable {
    */
   waitFor(options: WaitForOptions): Promise<WaitResult & void>
   /**
-   * Resolves when the consumers have committed or acknowledged all their messages, and lists the work that it could
-   * not see. Delayed messages don't count. After the timeout, rejects with a KafkaJSTimeout that says what is
+   * Resolves when the consumers have committed or acknowledged all their messages, and rejects if it can't see the end
+   * of some work. Delayed messages don't count. After the timeout, rejects with a KafkaJSTimeout that says what is
    * outstanding. The result's type includes `void`, so that a function that must return nothing can return this call.
    */
   drained(options?: DrainedOptions): Promise<WaitResult & void>
@@ -401,7 +404,10 @@ export interface Cluster extends AsyncDisposable {
    * After `joinCluster`, it reports Node's data folder, or a usage of 0 and an infinite quota if there is none.
    */
   storage(): Promise<{ usage: number; quota: number; persisted: boolean; full: boolean }>
-  /** Asks the browser not to clear this origin's storage by itself. True if it agrees. The browser may ask the user. */
+  /**
+   * Asks the browser not to clear this origin's storage by itself. True if it agrees. Opening a stored cluster asks
+   * too, except in Firefox, which prompts the user.
+   */
   persist(): Promise<boolean>
   /**
    * Fetches committed batches of a partition exactly as the leader has stored them, beginning with the one that
