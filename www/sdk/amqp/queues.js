@@ -415,7 +415,7 @@ export class Queues {
     if (isActive && wasLoading) {
       const definitions = sharing.isStandby || !sharing.hasStarted ? this.#options.definitions : undefined
       const activation = (this.#activation = activate(this, this.#link, definitions))
-      activation.catch((error) => this.#activation === activation && this.#failTakeover(error))
+      activation.catch((error) => (this.#activation === activation ? this.#failTakeover(error) : undefined))
     }
 
     sharing.hasStarted ||= isActive || state === 'standby'
