@@ -42,6 +42,7 @@ import { groupOf } from './group-description.js'
 /** @template T @typedef {import('../../base/options.js').Rule<T>} Rule */
 
 const MAY_TAKE_EFFECT = 'The call may still take effect.'
+const VOTER_FIELDS = ['voterId', 'voterDirectoryId', 'host', 'port']
 const EVENTS = eventNames('admin', /** @type {const} */ (['CONNECT', 'DISCONNECT']))
 
 /**
@@ -461,12 +462,7 @@ export class Admin {
    * @type {Api['addRaftVoter']}
    */
   async addRaftVoter(given) {
-    const { voterId, voterDirectoryId, host, port } = this.#optionsOf('addRaftVoter', given, [
-      'voterId',
-      'voterDirectoryId',
-      'host',
-      'port',
-    ])
+    const { voterId, voterDirectoryId, host, port } = this.#optionsOf('addRaftVoter', given, VOTER_FIELDS)
     await this.#call('addRaftVoter', {
       id: brokerOf(voterId, 'voterId'),
       directory: voterDirectoryId,
@@ -477,7 +473,8 @@ export class Admin {
 
   /** Makes a voter an observer. @type {Api['removeRaftVoter']} */
   async removeRaftVoter(given) {
-    const { voterId, voterDirectoryId } = this.#optionsOf('removeRaftVoter', given, ['voterId', 'voterDirectoryId'])
+    // It takes the same object as `addRaftVoter`.
+    const { voterId, voterDirectoryId } = this.#optionsOf('removeRaftVoter', given, VOTER_FIELDS)
     await this.#call('removeRaftVoter', { id: brokerOf(voterId, 'voterId'), directory: voterDirectoryId })
   }
 
