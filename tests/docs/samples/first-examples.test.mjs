@@ -1,0 +1,201 @@
+// The first examples of the quick start, jobs and the outbox lose nothing, as they are written. Each runs as an app in
+// Chromium, whose server fails in ordinary ways. The browser goes offline, is closed, and reopens after a month.
+//
+//   TABMQ_EXAMPLE_SEEDS=FIRST,COUNT   runs these seeds
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { openChromium, temporaryProfile, until } from '../../support/browser.mjs'
+import { seeded } from '../../support/seeded.mjs'
+import { openAfterSleep } from '../../support/sleep.mjs'
+import { samplesOf } from '../pages.mjs'
+import { FAULTS, startServer } from './unreliable-server.mjs'
+
+/** @typedef {import('playwright-core').Page} Page */
+
+const [FIRST, COUNT = 1] = (process.env.TABMQ_EXAMPLE_SEEDS ?? '1,1').split(',').map(Number)
+assert.ok(Number.isInteger(FIRST) && COUNT >= 1, 'TABMQ_EXAMPLE_SEEDS must be FIRST,COUNT')
+
+const MONTH_MS = 31 * 86_400_000
+/** By default, these checks first run after 5 and 10 minutes. */
+const FREQUENT_CHECKS = { 'log.retention.check.interval.ms': 200, 'offsets.retention.check.interval.ms': 10 }
+const KEYS = ['ann', 'ben', 'cy']
+
+/**
+ * An app's scripts. `example` is the manual's, followed by a line that hands its variables to the test. `cluster` only
+ * opens the same cluster, so that the retention checks run before anything is read.
+ * @param {string} page
+ * @param {string} variables
+ */
+function scriptsOf(page, variables) {
+  const [code] = samplesOf(page)
+  const opening = /^[^]*?await createCluster\(.*\n/
+    .exec(code)[0]
+    .replace('createCluster({', `$& config: ${JSON.stringify(FREQUENT_CHECKS)},`)
+  return { example: `${code}globalThis.app = { ${variables} }`, cluster: `${opening}globalThis.app = { cluster }` }
+}
+
+/**
+ * @param {import('playwright-core').BrowserContext} context
+ * @param {string} url
+ * @param {number} laterMs how far the computer's date is ahead
+ */
+async function openApp(context, url, laterMs) {
+  const page = await openAfterSleep(context, url, laterMs)
+  await until(`${url} has run`, () => page.evaluate(() => Boolean(globalThis.app)))
+  return page
+}
+
+/**
+ * @param {Page} page
+ * @param {{ key: string, value: string }[]} messages
+ */
+const write = (page, messages) =>
+  page.evaluate(async (messages) => {
+    await globalThis.app.cluster.kafka().producer().send({ topic: 'orders', messages })
+  }, messages)
+
+/**
+ * Closes the cluster when its checks have run, which a topic with a retention of its own shows.
+ * @param {Page} page
+ */
+async function runRetentionChecks(page) {
+  await page.evaluate(async () => {
+    const kafka = globalThis.app.cluster.kafka()
+    const admin = (globalThis.app.admin = kafka.admin())
+    // A coordinator checks only the offsets that it has loaded.
+    await admin.fetchOffsets({ groupId: 'billing' })
+    await admin.createTopics({ topics: [{ topic: 'expiring', configEntries: [{ name: 'retention.ms', value: '1' }] }] })
+    await kafka.producer().send({ topic: 'expiring', messages: [{ value: 'x', timestamp: Date.now() - 60_000 }] })
+  })
+  await until('the retention checks have run', () =>
+    page.evaluate(async () => (await globalThis.app.admin.fetchTopicOffsets('expiring'))[0].low === '1'),
+  )
+  await page.evaluate(() => globalThis.app.cluster.close())
+}
+
+for (let seed = FIRST; seed < FIRST + COUNT; seed++)
+  test(`the first examples lose nothing, with seed ${seed}`, { timeout: 600_000 }, async (t) => {
+    const random = seeded(seed)
+    const shop = await startServer(t, scriptsOf('docs/browser/quick-start.md', 'cluster, consumer'), seed)
+    const album = await startServer(t, scriptsOf('docs/browser/jobs.md', 'uploads'), seed + 1000)
+    const ingest = await startServer(t, scriptsOf('docs/browser/outbox.md', 'cluster, outbox'), seed + 2000)
+    const servers = [shop, album, ingest]
+    const profile = await temporaryProfile(t)
+
+    /** The work that the apps have stored. */
+    const orders = []
+    const photos = []
+    /** What the quick start's consumer has printed. */
+    const billed = []
+    /** @type {Page} */
+    let shopPage
+    /** @type {Page} */
+    let albumPage
+    /** @type {Page} */
+    let ingestPage
+
+    async function startBrowser() {
+      const browser = await openChromium(t, { profile })
+      browser.context.on('console', (message) => {
+        if (message.location().url === `${shop.url}/example.js`) billed.push(message.text())
+      })
+      return browser
+    }
+    async function runExamples(context, laterMs) {
+      const opening = servers.map(({ url }) => openApp(context, `${url}/example.html`, laterMs))
+      ;[shopPage, albumPage, ingestPage] = await Promise.all(opening)
+      orders.push({ key: 'ann', value: 'two apples' })
+      photos.push('a picture')
+    }
+    /** Gives each app more work, and resolves with the id of the new job. */
+    async function addWork() {
+      const messages = Array.from({ length: 2 + random(4) }, (_, at) => ({
+        key: KEYS[random(KEYS.length)],
+        value: `order ${orders.length + at}`,
+      }))
+      orders.push(...messages)
+      await Promise.all([write(shopPage, messages), write(ingestPage, messages)])
+      photos.push(`picture ${photos.length}`)
+      return albumPage.evaluate(
+        (text) => globalThis.app.uploads.add({ file: new File([text], 'a.jpg') }),
+        photos.at(-1),
+      )
+    }
+    const jobs = () =>
+      albumPage.evaluate(async () => {
+        const rows = (await globalThis.app.uploads.list()).map(async ({ id, state, attempts, error, data }) => {
+          // A file can't be read once its job is done.
+          const text = state === 'failed' && (await data.file.text())
+          return { id, state, attempts, hasError: Boolean(error), text }
+        })
+        return Promise.all(rows)
+      })
+    /** Ends the outbox's pause, which would grow to minutes. */
+    const outboxState = () =>
+      ingestPage.evaluate(() => (globalThis.app.outbox.tryNow(), globalThis.app.outbox.getSnapshot()))
+
+    async function meetEveryFault() {
+      for (const server of [album, ingest]) server.failOnceInEachWay()
+      for (let round = 0; round < 3; round++) await addWork()
+      await until('every fault has happened', async () => {
+        // A failed job makes no more requests.
+        if ((await jobs()).every(({ state }) => state === 'failed') || (await outboxState()).waiting === 0)
+          await addWork()
+        return album.faultsLeft + ingest.faultsLeft === 0
+      })
+    }
+    async function goOffline(context) {
+      await context.setOffline(true)
+      const id = await addWork()
+      const job = await until('the upload has failed', async () =>
+        (await jobs()).find((it) => it.id === id && it.hasError),
+      )
+      assert.equal(job.attempts, 0, 'the attempts that time offline has cost')
+      await context.setOffline(false)
+    }
+
+    // The first visit.
+    const first = await startBrowser()
+    await runExamples(first.context, 0)
+    const phases = [meetEveryFault, () => goOffline(first.context)]
+    for (const phase of random(2) ? phases : phases.reverse()) await phase()
+
+    // It ends during an outage, with a failed job, waiting jobs, and records that nobody has read.
+    for (const server of [album, ingest]) server.isDown = true
+    await addWork()
+    await until('a job has no attempts left', async () => (await jobs()).some(({ state }) => state === 'failed'))
+    await until('all orders are billed', () => billed.length >= orders.length)
+    await shopPage.evaluate(() => globalThis.app.consumer.disconnect())
+    await addWork()
+    await first.close()
+
+    // A month later.
+    const second = await startBrowser()
+    for (const { url } of servers) {
+      const page = await openApp(second.context, `${url}/cluster.html`, MONTH_MS)
+      await runRetentionChecks(page)
+      await page.close()
+    }
+    for (const server of [album, ingest]) server.isDown = false
+    await runExamples(second.context, MONTH_MS)
+    await meetEveryFault()
+    await until('no job waits', async () => (await jobs()).every(({ state }) => state === 'failed'))
+    await until('no record waits', async () => (await outboxState()).waiting === 0)
+    await until('the last order is billed', () => billed.at(-1)?.startsWith(`${orders.length - 1} `))
+
+    assert.deepEqual(
+      billed,
+      orders.map(({ value }, offset) => `${offset} ${value}`),
+    )
+
+    const uploaded = album.stored.map(({ path, body }) => /** @type {const} */ ([path.replace('/photos/', ''), body]))
+    const failed = (await jobs()).map(({ id, text }) => /** @type {const} */ ([id, text]))
+    assert.deepEqual([...new Map([...uploaded, ...failed]).values()].sort(), photos.sort())
+
+    // A server ignores a record whose id it has seen.
+    const received = new Map(ingest.stored.flatMap(({ body }) => JSON.parse(body)).map((record) => [record.id, record]))
+    const byKey = (records) => KEYS.map((key) => records.filter((it) => it.key === key).map(({ value }) => value))
+    assert.deepEqual(byKey([...received.values()]), byKey(orders))
+
+    for (const { faults } of [album, ingest]) assert.deepEqual([...faults].sort(), Object.keys(FAULTS).sort())
+  })
