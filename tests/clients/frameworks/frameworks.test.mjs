@@ -18,6 +18,9 @@ const HANDLING_MS = 300
 /** One of the three partitions gets nothing in each round. */
 const ORDERS_PER_ROUND = 2
 
+/** With its defaults, librdkafka's `assign()` commits nothing after a plain reset, so its wait times out. */
+const REFUSAL_TIMEOUT_MS = 10_000
+
 const KEEPING_RESET = '/reset?keepDefinitions=true'
 const PLAIN_RESET = '/reset'
 /**
@@ -26,10 +29,8 @@ const PLAIN_RESET = '/reset'
 const RESETS = [null, null, KEEPING_RESET, PLAIN_RESET, null, null, PLAIN_RESET, KEEPING_RESET]
 
 /** @typedef {import('./setups.mjs').Setup} Setup */
-/** @typedef {import('../../../dist/sdk/node.js').BlindSpot} BlindSpot */
 /**
  * @typedef {object} WaitOptions
- * @property {boolean} [strict]
  * @property {object[]} [trust]
  * @property {number} [timeout]
  */
@@ -45,7 +46,7 @@ const RESETS = [null, null, KEEPING_RESET, PLAIN_RESET, null, null, PLAIN_RESET,
  * @typedef {object} Round
  * @property {string[]} orders
  * @property {boolean} isEarly `drained` has resolved before the app had handled the orders
- * @property {BlindSpot[]} blindSpots of `drained`
+ * @property {string} [refusal] the error, if `drained` has rejected
  * @property {number} drainedMs
  */
 
@@ -73,17 +74,21 @@ async function waitForApp({ setup, broker, app }, options) {
  * @param {WaitOptions} options
  * @returns {Promise<Round>}
  */
-async function playRound({ broker, app }, options) {
+async function playRound({ setup, broker, app }, options) {
   const orders = await app.send(ORDERS_PER_ROUND)
 
   const begun = performance.now()
-  const { blindSpots } = await broker.post('/drained', options)
-  const isEarly = !app.hasHandled(orders)
+  const limit = setup.refusal && { timeout: REFUSAL_TIMEOUT_MS }
+  const refusal = await broker.post('/drained', { ...options, ...limit }).then(
+    () => undefined,
+    (error) => (setup.refusal ? error.message : Promise.reject(error)),
+  )
+  const isEarly = refusal === undefined && !app.hasHandled(orders)
   const drainedMs = performance.now() - begun
 
-  // Even after an early result, no order may be lost.
+  // Even after a rejection, no order may be lost.
   await until(`the app has handled the orders ${orders}`, () => app.hasHandled(orders))
-  return { orders, isEarly, blindSpots, drainedMs }
+  return { orders, isEarly, refusal, drainedMs }
 }
 
 /**
@@ -105,9 +110,8 @@ async function playRounds(trial, options) {
       else if (reset === PLAIN_RESET) await waitForApp(trial, options)
       await sleep(random(setup.maxPauseMs ?? 0))
 
-      // Every third wait names its group or queue, and so insists on a commit. With its defaults, librdkafka's
-      // `assign()` makes none after a plain reset, until it has passed its old offset.
-      const target = rounds.length % 3 === 2 && !setup.warning ? setup.target : {}
+      // Every third wait names its group or queue.
+      const target = rounds.length % 3 === 2 ? setup.target : {}
       rounds.push(await playRound(trial, { ...options, ...target }))
     } catch (error) {
       const round = `round ${rounds.length + 1}${reset ? `, after ${reset}` : ''}`
@@ -118,6 +122,8 @@ async function playRounds(trial, options) {
   const orders = rounds.flatMap((round) => round.orders)
   const handled = app.handled().filter((order) => order === 'older' || orders.includes(order))
   assert.deepEqual(handled.toSorted(), orders.toSorted(), 'each order is handled once, and no older record')
+  const early = numbersOf(rounds, ({ isEarly }) => isEarly)
+  assert.deepEqual(early, [], `rounds ${early} were early`)
   return rounds
 }
 
@@ -131,67 +137,36 @@ const numbersOf = (rounds, predicate) => rounds.flatMap((round, index) => (predi
 /** @param {Round[]} rounds */
 function summaryOf(rounds) {
   const times = rounds.map(({ drainedMs }) => Math.round(drainedMs)).sort((one, other) => one - other)
-  const early = rounds.filter(({ isEarly }) => isEarly).length
-  return `early in ${early} of ${rounds.length} rounds, median ${times[times.length >> 1]} ms, longest ${times.at(-1)} ms`
+  return `median ${times[times.length >> 1]} ms, longest ${times.at(-1)} ms`
 }
 
 /**
  * @param {import('node:test').TestContext} t
  * @param {Trial} trial
  */
-async function checkWarned(t, trial) {
-  const { client, advice } = trial.setup.warning
-  const rounds = await playRounds(trial, {})
+async function checkWaits(t, trial) {
+  const { refusal: expected, trust } = trial.setup
+  const rounds = await playRounds(trial, { trust })
   t.diagnostic(summaryOf(rounds))
-
-  const namesClient = (/** @type {BlindSpot} */ { message }) => client.test(message)
-  const unwarned = numbersOf(rounds, ({ isEarly, blindSpots }) => isEarly && !blindSpots.some(namesClient))
-  assert.deepEqual(unwarned, [], `rounds ${unwarned} were early, and no blind spot named the client`)
-
-  const printed = trial.broker.warnings()
-  const advised = printed.split('\n').filter((line) => client.test(line) && advice.test(line))
-  assert.equal(advised.length, 1, `one warning names the client and the setting:\n${printed}`)
-
-  const blindSpots = rounds.flatMap((round) => round.blindSpots)
-  const isReturned = blindSpots.some(({ message }) => advised[0].endsWith(message))
-  assert.ok(isReturned, `drained has also returned the warning:\n${printed}`)
-}
-
-/**
- * @param {import('node:test').TestContext} t
- * @param {Trial} trial
- */
-async function checkRight(t, trial) {
-  const { needsTrust, target } = trial.setup
-  const trust = needsTrust ? [target] : undefined
-
-  for (const strict of [false, true]) {
-    const rounds = await playRounds(trial, { strict, trust })
-    t.diagnostic(`${strict ? 'strict: ' : ''}${summaryOf(rounds)}`)
-
-    const early = numbersOf(rounds, ({ isEarly }) => isEarly)
-    assert.deepEqual(early, [], `rounds ${early} were early`)
-    assert.deepEqual(
-      rounds.flatMap(({ blindSpots }) => blindSpots),
-      [],
-    )
-  }
   assert.equal(trial.broker.warnings(), '')
+  if (!expected) return
+
+  for (const [index, { refusal = 'it has resolved' }] of rounds.entries())
+    assert.ok(expected.client.test(refusal) && expected.advice.test(refusal), `round ${index + 1}: ${refusal}`)
 }
 
 // The apps mostly sleep, so they all run side by side, each with a cluster of its own.
 describe('the waits and resets', { concurrency: true }, () => {
   for (const setup of SETUPS) {
     const { name, program, args = [], protocol, handlingMs = HANDLING_MS } = setup
-    const outcome = setup.warning ? 'no wait is early without a warning' : 'every wait is right'
+    const outcome = setup.refusal ? 'drained rejects, and names the setting' : 'every wait is right'
 
     test(`${name}: ${outcome}`, { skip: program.skip }, async (t) => {
       const { command, env } = await program.prepare()
       const broker = await startBroker(t, { protocol, hasTopic: protocol === 'kafka' && !setup.createsTopic })
       const app = await startApp(t, { command: [...command, ...args], env, broker: broker.address, handlingMs })
 
-      const check = setup.warning ? checkWarned : checkRight
-      await check(t, { setup, broker, app })
+      await checkWaits(t, { setup, broker, app })
     })
   }
 })

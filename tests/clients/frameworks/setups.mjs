@@ -8,9 +8,9 @@ import { AIOKAFKA, CELERY, CONFLUENT_KAFKA, NESTJS, PIKA, SARAMA, SPRING_JMS, SP
  * @property {string[]} [args] of the app
  * @property {import('./broker.mjs').Protocol} protocol
  * @property {{ group: string } | { queue: string }} [target] for `waitFor`. A reader without a group has none
- * @property {{ client: RegExp, advice: RegExp }} [warning] what the waits must say, because they can't see the end of
- *   the work. Without it, they must be right, and must pass with `strict`
- * @property {boolean} [needsTrust] the app has the advised setting, but the broker can't see that
+ * @property {{ client: RegExp, advice: RegExp }} [refusal] what the error of `drained` must say, because it can't see
+ *   the end of the work. Without it, every wait must resolve
+ * @property {object[]} [trust] for an app with the advised setting, if the broker can't see that
  * @property {boolean} [createsTopic] the app creates its topic at its start, so only `keepDefinitions` keeps it working
  * @property {number} [handlingMs]
  * @property {number} [maxPauseMs] before a round, which moves it against the client's timer for commits
@@ -23,7 +23,7 @@ const ACTIVEMQ = /** @type {const} */ ({ protocol: 'openwire', target: { queue: 
 /** These clients commit every 5 s, which then falls into the last handler of about one round in four. */
 const TIMED_COMMITS = { handlingMs: 1000, maxPauseMs: 4000 }
 
-const LIBRDKAFKA_WARNING = { client: /'rdkafka'/, advice: /enable\.auto\.commit=false/ }
+const LIBRDKAFKA_REFUSAL = { client: /'rdkafka'/, advice: /enable\.auto\.commit=false/ }
 export const LIBRDKAFKA_ADVICE = ['enable.auto.commit=false']
 
 /** @type {Setup[]} */
@@ -49,7 +49,7 @@ export const SETUPS = [
     program: SPRING_JMS,
     args: ['--spring.jms.listener.session.transacted=false'],
     ...ACTIVEMQ,
-    warning: { client: /ActiveMQ|OpenWire|ID:/, advice: /sessionTransacted=true/ },
+    refusal: { client: /ActiveMQ|OpenWire|ID:/, advice: /sessionTransacted=true/ },
   },
 
   ...[
@@ -57,13 +57,13 @@ export const SETUPS = [
     { name: 'confluent-kafka with group.protocol=consumer', args: ['group.protocol=consumer'] },
     { name: 'confluent-kafka with assign()', args: ['--assign'] },
   ].flatMap(({ name, args }) => [
-    { name, program: CONFLUENT_KAFKA, args, ...KAFKA, ...TIMED_COMMITS, warning: LIBRDKAFKA_WARNING },
+    { name, program: CONFLUENT_KAFKA, args, ...KAFKA, ...TIMED_COMMITS, refusal: LIBRDKAFKA_REFUSAL },
     {
       name: `${name}, as advised`,
       program: CONFLUENT_KAFKA,
       args: [...args, ...LIBRDKAFKA_ADVICE],
       ...KAFKA,
-      needsTrust: true,
+      trust: [KAFKA.target],
     },
   ]),
 
@@ -71,7 +71,7 @@ export const SETUPS = [
     name: 'aiokafka without a group',
     program: AIOKAFKA,
     protocol: 'kafka',
-    warning: { client: /'aiokafka-/, advice: /Give it a group id/ },
+    refusal: { client: /'aiokafka-/, advice: /Give it a group id/ },
   },
   {
     name: 'aiokafka with a group',
@@ -79,9 +79,17 @@ export const SETUPS = [
     args: ['--group'],
     ...KAFKA,
     ...TIMED_COMMITS,
-    warning: { client: /'aiokafka-/, advice: /enable_auto_commit/ },
+    refusal: { client: /'aiokafka-/, advice: /enable_auto_commit/ },
   },
-  { name: 'aiokafka, as advised', program: AIOKAFKA, args: ['--group', '--commit'], ...KAFKA, needsTrust: true },
+  { name: 'aiokafka, as advised', program: AIOKAFKA, args: ['--group', '--commit'], ...KAFKA, trust: [KAFKA.target] },
+
+  {
+    name: 'aiokafka with assign(), as advised',
+    program: AIOKAFKA,
+    args: ['--group', '--commit', '--assign'],
+    ...KAFKA,
+    trust: [{ clientId: 'aiokafka-0.15.0' }],
+  },
 
   { name: 'Sarama', program: SARAMA, ...KAFKA },
   { name: 'Sarama, as advised', program: SARAMA, args: ['-commit-interval=100ms'], ...KAFKA },
@@ -94,7 +102,7 @@ export const SETUPS = [
     program: CELERY,
     protocol: 'amqp',
     target: { queue: 'celery' },
-    warning: { client: /py-amqp/, advice: /task_acks_late/ },
+    refusal: { client: /py-amqp/, advice: /task_acks_late/ },
   },
   {
     name: 'Celery, as advised',
@@ -102,9 +110,9 @@ export const SETUPS = [
     args: ['--acks-late'],
     protocol: 'amqp',
     target: { queue: 'celery' },
-    needsTrust: true,
+    trust: [{ queue: 'celery' }],
   },
 
-  { name: 'NestJS', program: NESTJS, ...RABBITMQ, warning: { client: /amqplib/, advice: /noAck/ } },
+  { name: 'NestJS', program: NESTJS, ...RABBITMQ, refusal: { client: /amqplib/, advice: /noAck/ } },
   { name: 'NestJS, as advised', program: NESTJS, args: ['--ack'], ...RABBITMQ },
 ]

@@ -28,25 +28,25 @@ async function start(t, { args, otherTopic }) {
 }
 
 describe('confluent-kafka', { concurrency: true }, () => {
-  test('waitFor warns of a subscribed topic that does not exist', { skip }, async (t) => {
+  test('waitFor rejects for a subscribed topic that does not exist', { skip }, async (t) => {
     const { broker } = await start(t, { args: ['--topics=orders,refunds'] })
 
-    const { blindSpots } = await broker.post('/wait-for', BILLING)
+    const { blindSpots } = await broker.post('/wait-for', { ...BILLING, strict: false })
     assert.deepEqual(
       blindSpots.map(({ kind, clientId, group, topic }) => ({ kind, clientId, group, topic })),
       [{ kind: 'unknownTopic', clientId: 'rdkafka', group: 'billing', topic: 'refunds' }],
     )
     assert.match(blindSpots[0].message, /'refunds'/)
 
-    await assert.rejects(broker.post('/wait-for', { ...BILLING, strict: true }), /returned 409: .*'refunds'/)
+    await assert.rejects(broker.post('/wait-for', BILLING), /returned 409: .*'refunds'/)
   })
 
   test('waitFor has no blind spot if all subscribed topics exist', { skip }, async (t) => {
     const { broker, app } = await start(t, { args: ['--topics=orders,refunds'], otherTopic: 'refunds' })
-    assert.deepEqual(await broker.post('/wait-for', { ...BILLING, strict: true }), { blindSpots: [] })
+    assert.deepEqual(await broker.post('/wait-for', BILLING), { blindSpots: [] })
 
     await sendRecords(broker.address, { topic: 'refunds', messages: [{ value: 'refund' }] })
-    await broker.post('/drained', { strict: true, trust: [{ group: 'billing' }] })
+    await broker.post('/drained', { trust: [{ group: 'billing' }] })
     assert.deepEqual(app.handled(), ['refund'])
   })
 

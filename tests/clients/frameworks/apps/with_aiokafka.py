@@ -1,9 +1,9 @@
-"""An app with aiokafka. It joins a group with --group, and commits by itself with --commit."""
+"""An app with aiokafka. --group gives it a group, --assign keeps it from joining, and --commit commits by hand."""
 
 import asyncio
 import sys
 
-from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 from shop import BROKER, HANDLING_SECONDS, report, send_orders_in_background
 
 COMMITS = "--commit" in sys.argv
@@ -26,7 +26,10 @@ async def main() -> None:
     if COMMITS:
         options["enable_auto_commit"] = False
 
-    async with AIOKafkaConsumer("orders", bootstrap_servers=BROKER, **options) as consumer:
+    topics = [] if "--assign" in sys.argv else ["orders"]
+    async with AIOKafkaConsumer(*topics, bootstrap_servers=BROKER, **options) as consumer:
+        if not topics:
+            consumer.assign([TopicPartition("orders", partition) for partition in range(3)])
         async for message in consumer:
             await asyncio.sleep(HANDLING_SECONDS)
             report(f"handled {message.value.decode()}")
