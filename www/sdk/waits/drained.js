@@ -16,7 +16,7 @@ import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
  * @typedef {object} LocalClients
  * @property {string} host their host, as the brokers see it
  * @property {ReturnType<typeof import('../kafka/index.js').localReaders>} readers
- * @property {string[]} jobQueues the queues of the job workers, which count even while those are connecting
+ * @property {Map<object, string>} jobWorkers with the names of their queues, which count even while they are connecting
  */
 
 /**
@@ -32,7 +32,7 @@ export function checkDrained(poll, local) {
   checkAllGroups(poll)
   checkLocalReaders(poll, local)
   checkRemoteReaders(poll, local)
-  checkAllQueues(poll, local.jobQueues)
+  checkAllQueues(poll, [...local.jobWorkers.values()])
 }
 
 /**

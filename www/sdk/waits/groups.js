@@ -38,28 +38,16 @@ export class Groups {
 
   #byName
 
-  /**
-   * The groups that subscribe to a topic, by topic and client id.
-   * @type {Map<string, Set<Group>>}
-   */
+  /** @type {Map<string, Group[]>} by topic and client id */
   #subscribers = new Map()
 
-  /**
-   * The members to which a partition is assigned, by topic, partition and group's name.
-   * @type {Map<string, Member[]>}
-   */
+  /** @type {Map<string, Member[]>} by topic, partition and group */
   #owners = new Map()
 
-  /**
-   * The committed offsets, by topic, partition and group's name.
-   * @type {Map<string, Commit>}
-   */
+  /** @type {Map<string, Commit>} by topic, partition and group */
   #commits = new Map()
 
-  /**
-   * The clients that have used a partition's offset, by topic, partition and client id. The most recent comes first.
-   * @type {Map<string, GroupClient[]>}
-   */
+  /** @type {Map<string, GroupClient[]>} by topic, partition and client id */
   #clientsByPartition = new Map()
 
   /**
@@ -100,10 +88,7 @@ export class Groups {
 
       // Share groups use ShareFetch, so none of the readers that Fetch shows is theirs.
       if (group.isShare) continue
-      for (const topic of topicsOf([member])) {
-        const key = `${topic} ${member.clientId}`
-        this.#subscribers.set(key, (this.#subscribers.get(key) ?? new Set()).add(group))
-      }
+      for (const topic of topicsOf([member])) append(this.#subscribers, `${topic} ${member.clientId}`, group)
     }
   }
 
@@ -149,19 +134,12 @@ export class Groups {
    * @returns {Peers}
    */
   peersOf(partition, clientId) {
-    const key = `${partition.topic} ${partition.index} ${clientId}`
-    const peers = this.#peers.get(key) ?? this.#findPeers(partition, clientId)
-    this.#peers.set(key, peers)
-    return peers
-  }
+    const { topic, index, log } = partition
+    const key = `${topic} ${index} ${clientId}`
+    const known = this.#peers.get(key)
+    if (known) return known
 
-  /**
-   * @param {Partition} partition
-   * @param {string} clientId
-   */
-  #findPeers(partition, clientId) {
-    const { topic, log } = partition
-    const subscribed = [...(this.#subscribers.get(`${topic} ${clientId}`) ?? [])]
+    const subscribed = [...new Set(this.#subscribers.get(`${topic} ${clientId}`))]
     const owners = subscribed.filter((group) => this.ownersOf(group, partition).at(0)?.clientId === clientId)
     const changedAt = Math.max(0, ...subscribed.map((group) => group.dates.changedAt))
 
@@ -171,7 +149,9 @@ export class Groups {
       (reader) => reader.clientId === clientId && reader.isOpen && reader.fetchedAt >= changedAt && isInLog(reader),
     )
     const isRebalancing = subscribed.some((group) => group.isRebalancing)
-    return { subscribed, owners, isRebalancing, changedAt, readers }
+    const peers = { subscribed, owners, isRebalancing, changedAt, readers }
+    this.#peers.set(key, peers)
+    return peers
   }
 
   /**

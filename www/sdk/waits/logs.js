@@ -10,17 +10,6 @@
  * @property {Log} log
  */
 
-/**
- * A search for the next record that a consumer would get. It may take several polls.
- * @typedef {object} Search
- * @property {Probe} probe its `from` advances as the search goes on
- * @property {boolean} hasFoundRecord
- * @property {number} beganAt by the brokers' clock
- */
-
-/** Compaction may remove a record that was found, so the search is repeated after so many ms. */
-const REPEAT_MS = 500
-
 /** An index of the logs that the partitions' leaders have reported. It also runs the searches that `lag` needs. */
 export class Logs {
   /** The broker with the newest metadata. Undefined if none knows that its own is current. */
@@ -39,19 +28,13 @@ export class Logs {
   #logs
 
   /**
-   * The searches that this poll has needed, which the next one continues.
-   * @type {Map<string, Search>}
+   * The searches that this poll has needed, which the next one continues. A probe's `from` advances to the next record.
+   * @type {Map<string, Probe>}
    */
   #searches = new Map()
 
-  /** @type {Map<string, Search> | undefined} */
+  /** @type {Map<string, Probe> | undefined} */
   #earlierSearches
-
-  /**
-   * The results of `readsCommitted`, by topic id, partition and client id.
-   * @type {Map<string, boolean>}
-   */
-  #readsCommitted = new Map()
 
   /**
    * @param {BrokerProgress[]} brokers
@@ -72,23 +55,17 @@ export class Logs {
 
     if (!last) return
     this.#earlierSearches = last.#searches
-    for (const [index, search] of last.#openSearches().entries()) {
+    for (const [index, probe] of last.probes().entries()) {
       const result = current.map((broker) => broker.searchResults[index]).find(Boolean)
       if (!result) continue
-      this.hasNewProbes ||= !result.isRecord && result.offset !== search.probe.from
-
-      search.probe.from = result.offset
-      search.hasFoundRecord = result.isRecord
+      this.hasNewProbes ||= !result.isRecord && result.offset !== probe.from
+      probe.from = result.offset
     }
   }
 
   /** The probes that the next poll must send to the brokers. */
   probes() {
-    return this.#openSearches().map(({ probe }) => probe)
-  }
-
-  #openSearches() {
-    return [...this.#searches.values()].filter(({ hasFoundRecord }) => !hasFoundRecord)
+    return [...this.#searches.values()]
   }
 
   /** @param {string} topic */
@@ -135,20 +112,12 @@ export class Logs {
     const from = Math.max(position, log.start)
     if (from >= log.end) return 0
 
-    const probe = { topicId: log.topicId, partition: log.partition, from, readCommitted }
-    const key = JSON.stringify({ ...probe, epoch: log.epoch })
-
-    let search = this.#searches.get(key)
-    if (!search) {
-      const now = this.newest?.date ?? 0
-      const earlier = this.#earlierSearches?.get(key)
-      search = earlier ?? { probe, hasFoundRecord: false, beganAt: now }
-      this.hasNewProbes ||= !earlier
-      if (Math.abs(now - search.beganAt) >= REPEAT_MS) Object.assign(search, { hasFoundRecord: false, beganAt: now })
-      this.#searches.set(key, search)
-    }
-
-    return Math.max(log.end - search.probe.from, 0)
+    const first = { topicId: log.topicId, partition: log.partition, from, readCommitted }
+    const key = JSON.stringify({ ...first, epoch: log.epoch })
+    const probe = this.#searches.get(key) ?? this.#earlierSearches?.get(key) ?? first
+    this.#searches.set(key, probe)
+    this.hasNewProbes ||= probe === first
+    return Math.max(log.end - probe.from, 0)
   }
 
   /**
@@ -158,10 +127,7 @@ export class Logs {
    * @param {string | undefined} clientId
    */
   lagOf(log, position, clientId) {
-    const key = `${log.topicId} ${log.partition} ${clientId}`
-    const readCommitted = this.#readsCommitted.get(key) ?? readsCommitted(log, clientId)
-    this.#readsCommitted.set(key, readCommitted)
-    return this.lag(log, position, readCommitted)
+    return position >= log.end ? 0 : this.lag(log, position, readsCommitted(log, clientId))
   }
 }
 

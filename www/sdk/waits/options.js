@@ -2,29 +2,9 @@
 // `except` and `trust` list.
 import { INT_MAX, TabmqOptionError, abortSignal, by, check, flag, text, whole } from '../base/index.js'
 
-/** @import { ConsumerSelector, DrainedOptions } from '../index.js' */
+/** @import { ConsumerSelector } from '../index.js' */
 
-/**
- * The options that always have a value after the check.
- * @typedef {object} Defaults
- * @property {boolean} strict
- * @property {number} timeout
- * @property {ConsumerSelector[]} except
- * @property {ConsumerSelector[]} trust
- */
-/**
- * The options of a wait after they were checked.
- * @typedef {DrainedOptions & Defaults} Options
- */
-
-/**
- * The fields of a consumer that a selector can match.
- * @typedef {object} ConsumerIdentity
- * @property {string} [group]
- * @property {string} [queue]
- * @property {string} [vhost]
- * @property {string} [clientId]
- */
+/** @typedef {import('../base/options.js').OptionsOf<typeof DRAINED>} Options */
 
 /** @type {import('../base/options.js').Rule<string | undefined>} */
 const name = { ...text, check: (value) => value === undefined || text.check(value) }
@@ -75,7 +55,7 @@ export const hasTarget = ({ group, queue, topic, exchange }) => Boolean(group ??
 /**
  * True if one of the selectors names this consumer.
  * @param {ConsumerSelector[]} list
- * @param {ConsumerIdentity} consumer
+ * @param {{ group?: string, queue?: string, vhost?: string, clientId?: string }} consumer
  */
 export function isSelected(list, consumer) {
   return list.some((selector) => Object.entries(selector).every(([key, value]) => Object(consumer)[key] === value))

@@ -12,18 +12,9 @@ import { namedQueues, targetName, whyNoGroup, whyNoQueues } from './targets.js'
  * @param {number} consumers
  */
 export function checkReady(poll, consumers) {
-  const { group } = poll.options
-  if (group) checkGroupReady(poll, group, consumers)
-  else checkQueuesReady(poll, consumers)
-}
-
-/**
- * @param {Poll} poll
- * @param {string} name
- * @param {number} consumers
- */
-function checkGroupReady(poll, name, consumers) {
-  const { groups, findings } = poll
+  const { groups, findings, options } = poll
+  const { group: name } = options
+  if (!name) return checkQueuesReady(poll, consumers)
   if (groups.pendingReason) return void findings.pending.push(groups.pendingReason)
 
   const group = groups.get(name)

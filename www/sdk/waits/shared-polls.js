@@ -52,7 +52,6 @@ export class SharedPolls {
   #history
   #closed
   #target
-  #onIdle
 
   /**
    * The waits that want the next poll.
@@ -77,14 +76,12 @@ export class SharedPolls {
   /**
    * @param {{ owner: Owner, history: History, closed: AbortSignal }} cluster
    * @param {Pick<ProgressRequest, 'topic' | 'exchange'>} target
-   * @param {() => void} onIdle is called when no wait is left
    */
-  constructor({ owner, history, closed }, target, onIdle) {
+  constructor({ owner, history, closed }, target = {}) {
     this.#owner = owner
     this.#history = history
     this.#closed = closed
     this.#target = target
-    this.#onIdle = onIdle
   }
 
   /**
@@ -107,12 +104,15 @@ export class SharedPolls {
       if (this.#requests.length > 0) await this.#untilDue()
 
       const requests = this.#requests.splice(0).filter(({ ended }) => !ended.aborted)
-      if (requests.length === 0) return this.#onIdle()
+      if (requests.length === 0) break
 
       const snapshot = this.#poll(requests.some(({ pace }) => pace.isConfirming))
       for (const { resolve } of requests) resolve(snapshot)
       await snapshot.catch(() => (this.#lastTurns = undefined))
     }
+
+    this.#isRunning = false
+    this.#lastLogs = this.#lastTurns = undefined
   }
 
   /** Resolves when the most urgent wait wants a poll, or a new wait begins. */

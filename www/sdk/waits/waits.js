@@ -34,16 +34,9 @@ import { SharedPolls } from './shared-polls.js'
 
 /** The waits of one cluster in one tab or process, and what they share. */
 export class Waits {
-  #owner
-  #closed
+  #cluster
   #jobWorkers
-  #history = new History()
-
-  /**
-   * One poll loop for each JMS topic or exchange that a wait names, and one for the waits that name neither.
-   * @type {Map<string, SharedPolls>}
-   */
-  #polls = new Map()
+  #polls
 
   /**
    * @param {Owner & { clientHost: () => string }} owner `clientHost` names this thread's clients to the brokers
@@ -51,9 +44,9 @@ export class Waits {
    * @param {Map<object, string>} jobWorkers this tab's job workers, with the names of their queues
    */
   constructor(owner, closed, jobWorkers) {
-    this.#owner = owner
-    this.#closed = closed
+    this.#cluster = { owner, closed, history: new History() }
     this.#jobWorkers = jobWorkers
+    this.#polls = new SharedPolls(this.#cluster)
   }
 
   /** @param {unknown} given */
@@ -67,13 +60,10 @@ export class Waits {
   /** @param {unknown} given */
   drained(given) {
     const options = drainedOptions(given)
+    const { owner, closed } = this.#cluster
+    const readers = localReaders(closed)
     /** @param {Poll} poll */
-    const check = (poll) =>
-      checkDrained(poll, {
-        host: this.#owner.clientHost(),
-        readers: localReaders(this.#closed),
-        jobQueues: [...this.#jobWorkers.values()],
-      })
+    const check = (poll) => checkDrained(poll, { host: owner.clientHost(), readers, jobWorkers: this.#jobWorkers })
     return withPromptCommits(() => this.#wait({ options, failure: 'The work was not finished', check, hasGrace: true }))
   }
 
@@ -101,7 +91,10 @@ export class Waits {
    * @param {AbortSignal} ended
    */
   async #pollUntilDone({ options, check, hasGrace }, report, ended) {
-    const history = this.#history
+    const { history, closed } = this.#cluster
+    // The queue server looks up one JMS topic or exchange in each poll.
+    const { topic, exchange } = options
+    const polls = topic || exchange ? new SharedPolls(this.#cluster, { topic, exchange }) : this.#polls
     const firstOfWait = history.polls + 1
     const budget = new PollBudget()
 
@@ -116,14 +109,13 @@ export class Waits {
 
     for (;;) {
       const findings = new Findings()
-      const next = this.#pollsFor(options).next(pace, ended)
       // A poll fails while another tab takes the cluster over.
-      const snapshot = await next.catch((error) => {
+      const snapshot = await polls.next(pace, ended).catch((error) => {
         if (error.message.includes('is nothing that one tab can ask'))
           throw new KafkaJSNonRetriableError('The tab or process that runs the cluster has an older tabmq: reload it')
         return void findings.pending.push(error.message)
       })
-      this.#closed.throwIfAborted()
+      closed.throwIfAborted()
       if (ended.aborted) return
 
       if (snapshot) check({ ...snapshot, firstOfWait, options, history, findings })
@@ -153,14 +145,5 @@ export class Waits {
       const quietPauseMs = grace.hasSeenTurn ? Math.min(pauseMs, grace.leftMs) : 0
       pace = { pauseMs: trustsQuiet ? quietPauseMs : grace.leftMs, needsTurn: false, isConfirming: true }
     }
-  }
-
-  /** @param {Options} options */
-  #pollsFor({ topic, exchange }) {
-    const key = JSON.stringify({ topic, exchange })
-    const cluster = { owner: this.#owner, history: this.#history, closed: this.#closed }
-    const polls = this.#polls.get(key) ?? new SharedPolls(cluster, { topic, exchange }, () => this.#polls.delete(key))
-    this.#polls.set(key, polls)
-    return polls
   }
 }
