@@ -69,6 +69,7 @@ export class Waits {
 
   /** @param {Wait} wait */
   async #wait(wait) {
+    this.#cluster.closed.throwIfAborted()
     const { timeout, signal, strict, group, queue } = wait.options
     const ended = new AbortController()
     let findings = new Findings()
