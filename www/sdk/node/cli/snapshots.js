@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { TabmqSnapshotError } from '../../base/index.js'
 import { checkSize } from '../../zip/index.js'
-import { KEPT_FOREVER, UnpackedSnapshot, manifestIn, parseManifest } from '../../files/index.js'
+import { KEPT_FOREVER, UnpackedSnapshot, checkManifestSize, manifestIn, parseManifest } from '../../files/index.js'
 import { MEMORY_BYTES, OpenFile } from '../migrate/open-file.js'
 import { SnapshotFile } from '../migrate/snapshot-file.js'
 import { printable, refuse } from './arguments.js'
@@ -67,6 +67,7 @@ export async function restorerOf(file, isStored) {
   const size = [...file.entries.values()].reduce((sum, entry) => sum + entry.size, 0)
   checkFits(`${file.path}, unpacked`, size, isStored)
   // The manifest comes first, so that another kind of .zip is refused before it is read.
+  checkManifestSize(file.entries)
   const manifest = manifestIn([...file.entries.keys()])
   parseManifest((await file.unpack(undefined, undefined, manifest))[manifest])
   const files = /** @type {Uint8Array & UnpackedSnapshot} */ (new UnpackedSnapshot(await file.unpack()))
