@@ -63,7 +63,10 @@ async function filled(t, topic) {
  */
 async function sentBy(cluster) {
   let sent = ''
-  const send = (records) => void (sent += records.map(({ value, tries }) => `${value}${tries}`).join(''))
+  function send(records) {
+    sent += records.map(({ value, tries }) => `${value}${tries}`).join('')
+    return true
+  }
   await cluster.upstream({ topic: 'orders', send })
   await until('the topic is empty', async () => (await leftIn(cluster, 'orders')) === 0)
   return sent
