@@ -55,7 +55,7 @@ test("drained waits for the tab's worker of jobs, which connects again after a r
     await cluster.drained()
     await worker.close()
     await jobs.add('dog')
-    await cluster.drained()
+    await cluster.drained({ except: [{ queue: 'jobs.uploads' }] })
     return runs
   })
   assert.equal(runs, 2)
