@@ -104,7 +104,7 @@ test('a user moves to a target that shows password hashes only in its definition
   const move = () => migrate({ from: source.cluster, to: amqpUrl, managementUrl: `http://127.0.0.1:${port}` })
 
   await move()
-  assert.equal((await move()).items.find(({ name }) => name === 'hidden')?.action, 'none')
+  assert.equal((await move()).items.find(({ name }) => name === 'hidden')?.action, 'reuse')
   await apiOf(target)('PUT', 'users/hidden', { password: 'second', tags: '' })
   await assert.rejects(move(), /user 'hidden': exists on the target, and differs in: password hash/)
 })

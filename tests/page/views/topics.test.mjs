@@ -148,7 +148,7 @@ test('the page of a topic', { timeout: 210_000 }, async (t) => {
       await becomes(() => row('delete.retention.ms'), ['delete.retention.ms', '86400000 1 day', '86400000 1 day'])
       await page.click('[data-config="retention.ms"]')
       await says(page, 'dialog [data-doc]', /Segments whose records are all older than this are deleted/)
-      assert.equal((await page.textContent('dialog')).split('no limit').length, 2, 'the default stands there once')
+      assert.equal((await page.textContent('dialog')).split('Default: -1').length, 2, 'the default stands there once')
       await page.fill('dialog [name=value]', '-7')
       assert.deepEqual(await violations(page), [])
       await page.click('dialog button.primary')

@@ -295,8 +295,11 @@ export class MirroredTopic {
     const { source, target } = this.#retentionMs
     if (target >= source) return
     const now = Date.now()
-    const isLost = (/** @type {number} */ time) => time >= 0 && now - time > target && now - time <= source
-    if (decodeBatches(bytes).some(({ messages }) => messages.some(({ timestamp }) => isLost(Number(timestamp)))))
+    const isLost = (/** @type {import('../index.js').KafkaMessage} */ { timestamp }) => {
+      const age = now - Number(timestamp)
+      return Number(timestamp) >= 0 && age > target && age <= source
+    }
+    if (decodeBatches(bytes).some(({ messages }) => messages.some(isLost)))
       throw new KafkaJSNonRetriableError(
         `Topic '${this.#options.topic}' has retention.ms=${target} on the target, which would delete older records that the source keeps. ` +
           `Raise it there, or skip those records by setting the offsets of group '${this.#group}'.`,
