@@ -123,6 +123,16 @@ describe('retries in a share group', { concurrency: 3 }, () => {
     assert.equal(await offset(), '0')
   })
 
+  test('the pauses go on growing after a crash', async (t) => {
+    const retry = { initialRetryTime: 5, factor: 0, maxRetryTime: 40, retries: 1 }
+    const { worker } = await start(t, ['task'], { retry })
+    const pauses = []
+    worker.on(worker.events.CRASH, ({ payload }) => void pauses.push(payload.error.retryTime))
+    await worker.run({ eachMessage: () => Promise.reject(new Error('offline')) })
+    await until('three crashes', () => pauses.length >= 3)
+    assert.deepEqual(pauses.slice(0, 3), [10, 40, 40])
+  })
+
   test('in an outage a consumer leaves most of a backlog untouched', async (t) => {
     const { worker, offset } = await start(t, numbered(1000), { retry: NEVER })
     let attempts = 0

@@ -18,8 +18,8 @@ export interface ShareConsumerOptions<T = Value> {
   /** Decodes `message.value`. A record that can't be decoded is rejected. */
   decode?: Decode<T>
   /**
-   * The pauses before a handler that has thrown gets its record again. After `retries` retries the consumer emits CRASH
-   * and begins new ones, unless `restartOnFailure` stops it.
+   * The pauses before a handler that has thrown gets its record again, which grow up to `maxRetryTime`. Whenever a
+   * record has used up `retries`, the consumer emits CRASH and goes on, unless `restartOnFailure` stops it.
    */
   retry?: RetryOptions
   /** The same as in `ConsumerOptions`. */

@@ -13,9 +13,8 @@ const OUTAGE_RECORDS = 100
 /**
  * How a record has failed in its current delivery.
  * @typedef {object} Failed
- * @property {number} attempts
  * @property {unknown} error what the handler has thrown last
- * @property {Backoff} backoff
+ * @property {Backoff} backoff its `count` is the number of failed attempts
  */
 
 /** Times the retries of one run. */
@@ -73,10 +72,10 @@ export class ShareRetries {
   add(record, error) {
     const { retry } = this.#parts
     if (!record.failed) this.#failedInRow++
-    const { attempts, backoff } = record.failed ?? { attempts: 0, backoff: new Backoff(retry) }
-    const { isExhausted, count, pause } = backoff
+    const backoff = record.failed?.backoff ?? new Backoff(retry)
+    const { count, pause } = backoff
     backoff.next()
-    record.failed = { attempts: attempts + 1, error, backoff: isExhausted ? new Backoff(retry) : backoff }
+    record.failed = { error, backoff }
 
     const timer = setTimeout(() => {
       this.#pausing.delete(record)
@@ -85,7 +84,7 @@ export class ShareRetries {
     }, pause)
     this.#pausing.set(record, timer)
 
-    if (isExhausted)
+    if (backoff.count % (retry.retries + 1) === 0)
       void this.#reportCrash(record, new KafkaJSNumberOfRetriesExceeded(error, { retryCount: count, retryTime: pause }))
   }
 
@@ -105,7 +104,8 @@ export class ShareRetries {
 
   /**
    * After the last retry, a consumer joins its group again and begins new retries. A share consumer reports the same
-   * crash, but stays in its group, because leaving would cost each of its records a delivery.
+   * crash, but stays in its group, because leaving would cost each of its records a delivery. Its pauses go on growing,
+   * because it may be retrying thousands of records.
    * @param {Delivery} record
    * @param {Error} error
    */

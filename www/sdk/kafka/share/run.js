@@ -398,7 +398,7 @@ export class ShareRun {
           topic,
           partition,
           deliveryCount,
-          attempt: (failed?.attempts ?? 0) + 1,
+          attempt: (failed?.backoff.count ?? 0) + 1,
           message: decoded(this.#parts.consumer.decode, record, record.message),
           release: (/** @type {unknown} */ options) => {
             refuseOptions(options)
