@@ -23,7 +23,7 @@ const MESSAGES = {
     const count = Number(notice.to) - Number(notice.offset)
     const words = `Offset ${notice.offset} of ${partitionKey(notice)} is out of range, so the consumer goes on at offset ${notice.to}`
     if (count > 0) return `${words} and skips ${count} that the log no longer has. Retention may have deleted them`
-    return `${words}. The log ends before that position. If it was truncated, the consumer misses what was written below offset ${notice.to} since`
+    return `${words}. The log ends before that position. If it was truncated, records may be repeated or missed`
   },
   overdue: (notice, { maxPollInterval, rebalanceTimeout }) =>
     `The handler of ${partitionKey(notice)} has taken longer than maxPollInterval (${maxPollInterval ?? rebalanceTimeout} ms), so the consumer has lost the partition, and its unfinished records are delivered again. Raise maxPollInterval if the handler needs that long`,
