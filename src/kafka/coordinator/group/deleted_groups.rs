@@ -6,7 +6,9 @@
 //!
 //! In such a group, a connection also gets the same member id however often it asks for one.
 //! kafkajs joins once for each broker that reports a deleted topic, all on one connection. With an
-//! id for each join, the rebalance would wait for members that don't exist.
+//! id for each join, the rebalance would wait for members that don't exist. No generation can have
+//! two members that join on one connection: it serves one request at a time, and a JoinGroup is
+//! answered only when all members have joined.
 
 use std::collections::VecDeque;
 
