@@ -636,9 +636,7 @@ export class Admin {
 
   /** @type {Api['describeGroups']} */
   async describeGroups(groupIds) {
-    const groups = await Promise.all(
-      listOf(groupIds, 'groupIds').map((group) => this.#call('describeGroup', { group })),
-    )
+    const groups = await Promise.all(idsOf(groupIds, 'groupIds').map((group) => this.#call('describeGroup', { group })))
     return { groups: groups.flat().map(groupOf) }
   }
 
@@ -646,7 +644,7 @@ export class Admin {
   async deleteGroups(groupIds, options = {}) {
     refuseOptions(options)
     const ended = await Promise.allSettled(
-      listOf(groupIds, 'groupIds').map((group) => this.#call('deleteGroup', { group })),
+      idsOf(groupIds, 'groupIds').map((group) => this.#call('deleteGroup', { group })),
     )
     const errors = ended.flatMap((one, n) =>
       one.status === 'rejected' ? [{ groupId: groupIds[n], errorCode: one.reason.code, error: one.reason }] : [],
@@ -684,7 +682,7 @@ export class Admin {
   /** @type {Api['describeTransactions']} */
   async describeTransactions(transactionalIds) {
     const found = await Promise.all(
-      listOf(transactionalIds, 'transactionalIds').map((id) => this.#call('describeTransaction', { id })),
+      idsOf(transactionalIds, 'transactionalIds').map((id) => this.#call('describeTransaction', { id })),
     )
     return {
       transactions: found.map((one) => ({
@@ -767,6 +765,12 @@ function checkLengths(value, option) {
   if (value === null || typeof value !== 'object') return
   if (Array.isArray(value)) checkLength(value.length, option)
   for (const part of Object.values(value)) checkLengths(part, option)
+}
+
+/** A list whose entries each get a request, with the limit of any other list. @param {string[]} ids @param {string} option */
+function idsOf(ids, option) {
+  checkLength(listOf(ids, option).length, option)
+  return ids
 }
 
 /** Kafka's number for the type of a resource. @param {any} type */
