@@ -1,5 +1,5 @@
 // The brokers of a cluster, in the tab that owns it: opens them from the catalog, and carries out the calls on them.
-import { isBrokerConfig, keepsWhatWorkersLeave } from '../tabmq.js'
+import { keepsWhatWorkersLeave } from '../tabmq.js'
 import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
 import { closingForMany, defaultMemoryBytes, sortConfigs, within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
@@ -112,11 +112,11 @@ export class Cluster {
   async open() {
     const { forBrokers: config, all } = sortConfigs(this.#options.config)
     this.#config = all
-    checkConfigNames(config)
-    for (const name of Object.keys(config).filter((name) => !isBrokerConfig(name)))
-      console.warn(`tabmq: there is no config '${name}' to remove`)
+    checkConfigNames(Object.keys(config).filter((name) => config[name] !== null))
     const { brokers, topics = [], clusterId } = this.#options
     await this.#catalog.open(brokers, (count) => checkReplicas(topics, count), clusterId)
+    // A config that a newer version has stored can be removed, although this one does not know it.
+    checkConfigNames(Object.keys(config).filter((name) => !Object.hasOwn(this.settings?.config ?? {}, name)))
     this.#losses.load()
     // Settings are stored once the brokers have started.
     if (this.#catalog.settings) this.#earlierBrokers = this.#catalog.brokers

@@ -119,9 +119,9 @@ function effectOf({ hasTestProfile = false, kafkaVersion, rabbitmqVersion }) {
   return `${hasTestProfile} ${kafka} ${rabbitmqSeriesOf(rabbitmqVersion) ?? DEFAULT_RABBITMQ_SERIES}`
 }
 
-/** @param {RequestedSettings['config']} config */
-export function checkConfigNames(config) {
-  const unknown = Object.keys(config).filter((name) => config[name] !== null && !isBrokerConfig(name))
+/** @param {string[]} names */
+export function checkConfigNames(names) {
+  const unknown = names.filter((name) => !isBrokerConfig(name))
   if (unknown.length > 0)
     throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
 }
@@ -131,7 +131,7 @@ export function checkConfigNames(config) {
  * @param {RequestedSettings['config']} config
  */
 export function checkConfigs(config) {
-  checkConfigNames(config)
+  checkConfigNames(Object.keys(config))
   for (const [name, value] of Object.entries(config)) {
     const refusal = value !== null && configRefusal(name, value, false)
     if (refusal) throw new TabmqStartError(refusal)

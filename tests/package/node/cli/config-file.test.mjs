@@ -45,6 +45,9 @@ test('a wrong name for --unset-config and a missing variable are reported', asyn
     path,
     'services:\n  kafka:\n    environment:\n      KAFKA_NUM_PARTITIONS: 2\n      KAFKA_LOG_RETENTION_HOURS: ${TABMQ_NOT_SET}\n',
   )
-  const { printed } = tabmq(t, '--port', '0', '--config-file', path, '--unset-config', 'log.retension.ms')
-  await until('both are reported', () => /TABMQ_NOT_SET is not set[^]*'log.retension.ms'/.test(printed.err))
+  const { printed, closed } = tabmq(t, '--port', '0', '--config-file', path, '--unset-config', 'log.retension.ms')
+  await until('both are reported', () =>
+    /TABMQ_NOT_SET is not set[^]*Unknown config name: log.retension.ms/.test(printed.err),
+  )
+  assert.deepEqual(await closed, [2, null])
 })
