@@ -84,6 +84,7 @@ export function lend({ end: cluster, module, connect, ended, jobs, storedAs, isD
   let isEnded = false
   return {
     port: port2,
+    /** @param {{ leaveGroups?: boolean }} [options] */
     end(options = {}) {
       refuseOptions(options, ['leaveGroups'])
       const { leaveGroups = true } = options
