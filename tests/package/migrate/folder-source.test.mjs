@@ -148,7 +148,7 @@ test("a running source's lost commits need consent, and a hole is no old record"
   const dataDir = scratch(t)
   const cluster = await openOne(t, {
     dataDir,
-    config: { 'offsets.topic.num.partitions': 1, 'log.retention.hours': 168 },
+    config: { 'offsets.topic.num.partitions': 1, 'log.retention.hours': 24 },
     topics: ['orders', 'whole'],
   })
   await sendTo(cluster.kafka().producer(), 'orders', '<lost>')
@@ -166,7 +166,7 @@ test("a running source's lost commits need consent, and a hole is no old record"
   assert.doesNotMatch((await migrate({ from, to, allowLoss: true })).warnings.join(), /older than/)
   await to.reset()
   await to.restore(await running.snapshot())
-  assert.equal((await contentsOf(to)).topics.orders.configs['retention.ms'], '604800000')
+  assert.equal((await contentsOf(to)).topics.orders.configs['retention.ms'], '86400000')
 })
 
 test("damage points to salvage even if the copy ends before the broker's report arrives", async (t) => {

@@ -4,6 +4,8 @@ import { ConfigResourceTypes, ConfigSource, DAY_MS } from '../base/index.js'
 const RETENTION = 'retention.ms'
 /** The `retention.ms` that nobody has chosen: Kafka's default, and that of a stored cluster. */
 export const DEFAULT_RETENTIONS = [String(7 * DAY_MS), '-1']
+/** The broker configs that set the default of `retention.ms`, strongest first. */
+const UNITS_MS = { 'log.retention.ms': 1, 'log.retention.minutes': 60_000, 'log.retention.hours': 3_600_000 }
 
 /**
  * A topic's own configs, and `inherited`: its retention, and what is set on the brokers.
@@ -24,28 +26,38 @@ export async function configsToSave(admin, name) {
 }
 
 /**
- * True if a topic without a retention of its own keeps its records on these brokers, however old they are.
- * @param {{ id: number, state: string }[]} brokers
+ * The values of some broker configs. The first broker that answers counts, because a listed one may have just failed.
+ * @param {import('../kafka/admin/admin.js').Admin} admin
+ * @param {string[]} configNames
+ */
+export async function brokerConfigs(admin, configNames) {
+  const { brokers } = await admin.describeCluster()
+  const answers = brokers.map(({ nodeId }) =>
+    admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.BROKER, name: String(nodeId), configNames }] }),
+  )
+  const { resources } = await Promise.any(answers).catch((error) => Promise.reject(error.errors[0] ?? error))
+  return new Map(resources[0].configEntries.map(({ configName, configValue }) => [configName, configValue]))
+}
+
+/**
+ * The `retention.ms` of a topic that has none of its own.
  * @param {import('../kafka/admin/admin.js').Admin} admin
  */
-export async function keepsOldRecords(brokers, admin) {
-  const broker = brokers.find(({ state }) => state === 'running')
-  if (!broker) return false
-  const configNames = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours']
-  const { resources } = await admin.describeConfigs({
-    resources: [{ type: ConfigResourceTypes.BROKER, name: String(broker.id), configNames }],
-  })
-  const values = new Map(resources[0].configEntries.map(({ configName, configValue }) => [configName, configValue]))
-  return Number(configNames.map((name) => values.get(name)).find(Boolean)) < 0
+export async function defaultRetention(admin) {
+  const values = await brokerConfigs(admin, Object.keys(UNITS_MS))
+  const [retentionMs] = Object.entries(UNITS_MS).flatMap(([name, unit]) =>
+    values.get(name) ? Number(values.get(name)) * unit : [],
+  )
+  return String(Math.max(-1, retentionMs))
 }
 
 /**
  * The configs of a restored topic. An inherited retention is left out if it would empty the topic at once, because an
  * old snapshot would otherwise be of no use.
  * @param {import('./manifest.js').TopicEntry & { facts: import('./topic-files.js').Facts }} topic
- * @param {boolean} brokersKeep see `keepsOldRecords`. Such brokers' default replaces that of the snapshot's brokers
+ * @param {string} ofBrokers the `defaultRetention` of the cluster that gets the topic
  */
-export function configsToRestore({ configs, inherited = {}, facts }, brokersKeep) {
+export function configsToRestore({ configs, inherited = {}, facts }, ofBrokers) {
   const { [RETENTION]: retention = '-1', ...others } = inherited
   const all = { ...others, ...configs }
   // A hole's filler has a timestamp, but is no record.
@@ -54,6 +66,8 @@ export function configsToRestore({ configs, inherited = {}, facts }, brokersKeep
   const deletes = all['cleanup.policy']?.includes('delete') ?? true
   const empties = deletes && newest >= 0 && newest + Number(retention) < Date.now()
 
-  if (brokersKeep && (empties || DEFAULT_RETENTIONS.includes(retention))) return all
-  return { [RETENTION]: empties ? '-1' : retention, ...all }
+  const wanted = empties ? '-1' : retention
+  // A default is not set on the topic if the brokers keep as much, because it would then pass for the user's choice.
+  const isCovered = DEFAULT_RETENTIONS.includes(wanted) && (ofBrokers === wanted || ofBrokers === '-1')
+  return isCovered ? all : { [RETENTION]: wanted, ...all }
 }

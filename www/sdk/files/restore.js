@@ -19,7 +19,7 @@ import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
-import { configsToRestore, keepsOldRecords } from './inherited-configs.js'
+import { configsToRestore, defaultRetention } from './inherited-configs.js'
 import { checkJobFiles, putIntoJournal, withJobFiles } from './job-files.js'
 import { checkManifestSize, compare, folderOf, read } from './manifest.js'
 import { replaceableTopics } from './replaceable-topics.js'
@@ -116,7 +116,7 @@ export async function restore(cluster, file, given, target) {
     let replaced = resets ? [] : await checkConflicts(admin, manifest)
 
     const count = manifest.topics.length
-    const brokersKeep = await keepsOldRecords(cluster.brokers(), admin)
+    const brokersRetention = await defaultRetention(admin)
     /** @type {Topic[]} */
     const topics = []
     /** @type {string[]} */
@@ -137,7 +137,7 @@ export async function restore(cluster, file, given, target) {
         throw error
       })
       compare(entry, index, files[topic], facts)
-      const restored = configsToRestore({ ...entry, facts }, brokersKeep)
+      const restored = configsToRestore({ ...entry, facts }, brokersRetention)
       const savedRetention = configs['retention.ms'] ?? entry.inherited?.['retention.ms']
       if (restored['retention.ms'] === '-1' && savedRetention !== '-1') keptForever.push(topic)
       topics.push({ ...entry, configs: restored, files: files[topic], facts })

@@ -13,7 +13,7 @@ import {
 } from '../base/index.js'
 import { asking, closingForMany } from '../platform/index.js'
 import { Kafka } from '../kafka/index.js'
-import { keepsOldRecords } from '../files/index.js'
+import { defaultRetention } from '../files/index.js'
 import { MirroredTopic } from './mirrored-topic.js'
 
 const OPTIONS = {
@@ -94,10 +94,9 @@ function kafkaOf(end, option) {
  * @param {AbortSignal | undefined} signal
  */
 export async function isKeepingCluster(end, kafka, signal) {
-  const brokers = end.brokers?.()
-  if (!brokers) return false
+  if (typeof end.kafka !== 'function') return false
   const admin = kafka.admin({ signal })
-  return keepsOldRecords(brokers, admin).finally(() => admin.disconnect().catch(() => {}))
+  return (await defaultRetention(admin).finally(() => admin.disconnect().catch(() => {}))) === '-1'
 }
 
 /**

@@ -127,6 +127,8 @@ test('copies between a stored cluster and one with the defaults of Kafka', async
   await t.test('a restore, a mirror and a migration bring only a retention that somebody has set', async () => {
     await memory.create('chosen', { 'retention.ms': WEEK })
     for (const topic of ['orders', 'chosen']) await memory.send(topic, 'new')
+    // A restore in memory must not turn Kafka's default into a config of the topic.
+    await memory.cluster.restore(await memory.cluster.snapshot(), { reset: true })
     const ends = { from: memory.cluster, to: folder.cluster, topics: ['orders', 'chosen'] }
     const restore = async () => folder.cluster.restore(await memory.cluster.snapshot())
     for (const copy of [restore, () => mirror(ends), () => migrate(ends)]) {

@@ -1,6 +1,6 @@
 // The step that moves the offsets and configs of consumer groups and share groups.
 import { ConfigResourceTypes, INT_MAX, TabmqOptionError } from '../../base/index.js'
-import { markersWritten } from '../../files/index.js'
+import { brokerConfigs, markersWritten } from '../../files/index.js'
 import { BatchReader } from '../../kafka/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
 import { joined, noFindings } from '../findings.js'
@@ -108,15 +108,10 @@ async function groupKinds(admin) {
  * True if offsets never expire, as in a stored cluster. False if the brokers don't show their configs.
  * @param {import('../admins.js').Admin} admin
  */
-async function keepsOffsets(admin) {
-  const [{ nodeId }] = (await admin.describeCluster()).brokers
-  const resource = {
-    type: ConfigResourceTypes.BROKER,
-    name: String(nodeId),
-    configNames: ['offsets.retention.minutes'],
-  }
-  return admin.describeConfigs({ resources: [resource] }).then(
-    ({ resources }) => Number(resources[0].configEntries[0]?.configValue) === INT_MAX,
+function keepsOffsets(admin) {
+  const name = 'offsets.retention.minutes'
+  return brokerConfigs(admin, [name]).then(
+    (values) => Number(values.get(name)) === INT_MAX,
     (error) => (error.retriable === false ? false : Promise.reject(error)),
   )
 }
