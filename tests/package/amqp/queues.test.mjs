@@ -164,6 +164,20 @@ test('a server that runs out of memory starts again with its durable messages, b
   assert.deepEqual(await counts(queues), { orders: 1 })
 })
 
+test('the trace shows that the management API returns a message which it has shown', async (t) => {
+  const { queues } = await openShop(t)
+  const steps = []
+  queues.on('trace', (events) => steps.push(...events.map(({ type }) => type)))
+  const channel = await channelOf(t, queues)
+  await publish(channel, 'orders', ['a'])
+
+  await queues.api('POST', '/api/queues/%2F/orders/get', { count: 1, ackmode: 'ack_requeue_true', encoding: 'auto' })
+  channel.ack(await get(channel, 'orders'))
+
+  await until('the ack is traced', () => steps.includes('acked'))
+  assert.deepEqual(steps, ['routed', 'delivered', 'requeued', 'delivered', 'acked'])
+})
+
 test('a later openQueues is refused if its options contradict the open queues', async (t) => {
   const { cluster, queues } = await openShop(t, ONE_BROKER, { cacheBytes: 1 << 20 })
 

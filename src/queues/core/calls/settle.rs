@@ -74,6 +74,9 @@ impl Queues {
         for delivery in Vec::from_iter(all.flat_map(|it| it.held.iter()).map(|held| held.id)) {
             if let Some(held) = self.take_delivery(session, delivery) {
                 self.record_settlement(session, &held, Outcome::Requeue);
+                if let Some(queue) = self.queues.get(&held.queue) {
+                    self.trace.requeued(queue, held.message);
+                }
                 self.requeue(held.queue, held.message, false);
             }
         }
