@@ -328,7 +328,11 @@ impl JobQueue {
         }
 
         queues.check_publish(self.session, &job)?;
-        queues.publish_to_queue(self.session, queue, job).map(drop)
+        if queues.publish_to_queue(self.session, queue, job)? {
+            Ok(())
+        } else {
+            refuse("its queue is full")
+        }
     }
 
     /// Like `put`, for a job that replaces the message `old`. The caller removes `old` in the same
