@@ -15,8 +15,10 @@ const PAUSES_MS = [200, 800, 2000]
  * @param {import('./messages.js').QueuesHandle} queues
  * @param {import('./messages.js').Link} link
  * @param {string | undefined} definitions
+ * @param {boolean} isTakeover a standby that has waited must serve even without its definitions, or no server would be
+ *   left. The journal still has those with which its predecessor ran.
  */
-export async function activate(queues, link, definitions) {
+export async function activate(queues, link, definitions, isTakeover) {
   const host = link.sharing?.host
   const warn = host?.warn ?? ((/** @type {string} */ text) => warnOnce(link, `definitions: ${text}`))
   if (definitions !== undefined) {
@@ -26,8 +28,10 @@ export async function activate(queues, link, definitions) {
       await new Promise((resolve) => setTimeout(resolve, pause))
       response = await queues.request(importing(definitions))
     }
-    if (response.status >= 300) throw link.restored(flattened(importError(response)))
-    for (const sentence of JSON.parse(response.body || '{}').ignored ?? []) warn(`ignored ${sentence}`)
+    if (response.status < 300)
+      for (const sentence of JSON.parse(response.body || '{}').ignored ?? []) warn(`ignored ${sentence}`)
+    else if (isTakeover) warn(`not imported: ${reasonOf(response)}`)
+    else throw link.restored(flattened(importError(response)))
   }
   if (queues.state === 'running' || queues.state === 'blocked') await host?.serve(queues)
 }

@@ -66,9 +66,6 @@ export class Queues {
    */
   #definitions = new Set()
 
-  /** True once an `openQueues` call has succeeded. */
-  #hasOpened = false
-
   /** The number of `openQueues` calls that are under way or have succeeded. */
   #openCount = 0
 
@@ -151,7 +148,7 @@ export class Queues {
       await prepared
       options.signal?.throwIfAborted()
       queues.#checkOpen()
-      queues.#hasOpened = queues.#files.isRetried = true
+      queues.#files.isRetried = true
       return queues
     } catch (error) {
       // An earlier caller has closed them, as the clean-up of an effect does while the effect runs again.
@@ -414,25 +411,14 @@ export class Queues {
     const isActive = state === 'running' || state === 'blocked'
     if (isActive && wasLoading) {
       const definitions = sharing.isStandby || !sharing.hasStarted ? this.#options.definitions : undefined
-      const activation = (this.#activation = activate(this, this.#link, definitions))
-      activation.catch((error) => (this.#activation === activation ? this.#failTakeover(error) : undefined))
+      this.#activation = activate(this, this.#link, definitions, sharing.hasStarted)
+      // At the start, `openQueues` gets the error. Later it rejects only if the queues are closed meanwhile.
+      this.#activation.catch(() => {})
     }
 
     sharing.hasStarted ||= isActive || state === 'standby'
     if (state === 'standby' || (state === 'loading' && sharing.isStandby)) this.#stopWaiting ??= stayAlive()
     else this.#stopWaiting = void this.#stopWaiting?.()
-  }
-
-  /**
-   * Ends a standby that has taken over and can't import its definitions. Before `openQueues` has resolved, that call
-   * rejects instead.
-   * @param {Error} error
-   */
-  async #failTakeover({ message }) {
-    const isActive = this.state === 'running' || this.state === 'blocked'
-    if (!isActive || !this.#hasOpened || this.#closing) return
-    await this.#route.call({ type: 'kill' })
-    if (!this.#closing) this.#setState({ state: 'failed', reason: message })
   }
 
   /**

@@ -168,17 +168,21 @@ test('openQueues with standby waits, takes over, and waits again', async (t) => 
   assert.deepEqual(await drain(await channelOf(t, third), 'orders'), ['one'])
 })
 
-test('a standby fails if it takes over and its definitions are refused', async (t) => {
+test('a standby serves the journal if its definitions no longer fit when it takes over', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
   const { journal } = await journalOf(t)
   const first = await queuesOn(t, { journal, definitions: { vhosts: [{ name: 'shop' }] } })
   const second = await queuesOn(t, { journal, standby: true, definitions: { queues: [{ name: 'q', vhost: 'shop' }] } })
+  const channel = await channelOf(t, first)
+  await channel.assertQueue('orders')
+  await publish(channel, 'orders', ['one'])
   assert.equal((await first.api('DELETE', '/api/vhosts/shop')).status, 204)
 
   await first.close()
 
-  await until('the standby has failed', () => second.state === 'failed')
-  assert.match(String(second.reason), /^definitions: .*there is no virtual host 'shop'/)
-  await assert.rejects(channelOf(t, second), HUNG_UP)
+  const refusal = /not imported: .*there is no virtual host 'shop'/
+  await until('the refusal is reported', () => warn.mock.calls.some((call) => refusal.test(call.arguments.join(' '))))
+  assert.deepEqual(await drain(await channelOf(t, second), 'orders'), ['one'])
 })
 
 test('a standby takes over from a process whose main thread hangs', async (t) => {
