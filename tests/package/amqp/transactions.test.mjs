@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
+import { Peer } from '../../clients/amqp1/peer.mjs'
+import { fieldsOf, make } from '../../clients/amqp1/values.mjs'
 import { defer, open } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
 import { client } from '../node/ports/queue-tools.mjs'
@@ -68,3 +70,26 @@ for (const stompDialect of ['activemq', 'rabbitmq'])
     assert.match(await commit(140), /^RECEIPT/)
     assert.deepEqual(await lengths(), [140])
   })
+
+test("ActiveMQ's AMQP 1.0 does the same", async (t) => {
+  const { urls, lengths } = await fanningOut(t, { activemqAmqpPort: 0 })
+  const peer = new Peer(String(urls.activemqAmqpUrl))
+  defer(t, () => peer.socket.destroy())
+  await peer.logIn()
+  await peer.open({ container: 'test' })
+  const coordinator = await peer.sender(make('coordinator', {}))
+  const link = await peer.sender('topic://all')
+  /** @param {number} count */
+  async function commit(count) {
+    await coordinator.send({ value: make('declare') })
+    const { transaction } = fieldsOf([...coordinator.session.outcomes.values()].at(-1))
+    const state = make('transactional', { transaction })
+    for (const data of numbers(count)) link.transfer({ header: { durable: true }, data }, { state })
+    return coordinator.send({ value: make('discharge', { transaction }) })
+  }
+
+  assert.match(await commit(141), TOO_LARGE)
+  assert.deepEqual(await lengths(), [0])
+  assert.match(await commit(140), /^accepted/)
+  assert.deepEqual(await lengths(), [140])
+})
