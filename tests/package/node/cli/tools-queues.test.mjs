@@ -109,3 +109,14 @@ test('a tool that changes data refuses what it would ignore', async (t) => {
   ]))
     assert.match((await run(line, { input: 'a', status: 2 })).err, refusal, line)
 })
+
+test('produce sends plain text beside a registry, as its refusal advises', async (t) => {
+  const { addresses } = await listening(t)
+  const at = `--topic t --bootstrap-server ${addresses[0]}`
+  const produce = `produce ${at} --registry http://localhost:8081`
+
+  const advice = /For plain text, set (\S+Serializer)/.exec((await run(produce, { input: 'a', status: 2 })).err)?.[1]
+  await run(`${produce} --property ${advice}`, { input: 'b' })
+
+  assert.equal((await run(`consume ${at} --from-beginning --max-messages 1`)).out, 'b\n')
+})

@@ -44,9 +44,9 @@ export function encoderOf(part, topic, values, properties) {
   const usesLatest = id === undefined && mayUseLatest && properties.isOn('use.latest.version')
   if (schema === undefined && id === undefined && !usesLatest) {
     // Plain text would break the topic's consumers.
-    const hasRegistry = () =>
+    const hasRegistry =
       properties.text('schema.registry.url') || /Avro|Protobuf|JsonSchema/.test(values['line-reader'] ?? '')
-    const needsSchema = !isPlain && (serializer || (part === 'value' && hasRegistry()))
+    const needsSchema = !isPlain && (serializer || (part === 'value' && hasRegistry))
     if (!needsSchema) return undefined
     wrong(
       `Set the property ${part}.schema, ${part}.schema.file, ${part}.schema.id or use.latest.version=true. For plain text, set ${part}.serializer=StringSerializer`,
@@ -57,7 +57,7 @@ export function encoderOf(part, topic, values, properties) {
 
   const subject = `${topic}-${part}`
   const message = properties.text(`${part}.schema.full.name`)
-  const registers = ['auto.register', 'auto.register.schemas'].every((name) => properties.isOn(name, true))
+  const registers = ['auto.register', 'auto.register.schemas'].map((name) => properties.isOn(name, true)).every(Boolean)
   const givenSchema = schema !== undefined &&
     (registers || !usesLatest) && {
       schema,
