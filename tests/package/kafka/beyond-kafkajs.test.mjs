@@ -144,11 +144,11 @@ test('a signal ends loops, runs, calls and the opening of a cluster, with its re
   await assert.rejects(member.run({ eachMessage: async () => {} }), isReason)
 
   const stopping = new AbortController()
-  const outbox = await cluster.upstream({ topic: 'bills', send: () => {}, signal: stopping.signal })
+  const outbox = await cluster.upstream({ topic: 'bills', send: () => true, signal: stopping.signal })
   assert.equal(outbox.getSnapshot().isActive, true)
   stopping.abort(reason)
   await until('the outbox has ended', () => !outbox.getSnapshot().isActive)
-  await assert.rejects(cluster.upstream({ topic: 'bills', send: () => {}, signal: ending.signal }), isReason)
+  await assert.rejects(cluster.upstream({ topic: 'bills', send: () => true, signal: ending.signal }), isReason)
 
   for (const { id } of cluster.brokers()) await cluster.kill(id, { silent: true })
   const asking = new AbortController()
