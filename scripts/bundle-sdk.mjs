@@ -15,7 +15,8 @@
 //   amqp.js, amqp.inline.js, amqp.lazy.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`.
 //               amqp.lazy.js loads amqp.chunk.js on demand
 //   jobs.js and so on   `tabmq/jobs`; each imports the amqp file with the same ending. jobs.lazy.js loads jobs.js on demand
-//   registry.js and so on   `tabmq/registry`, in the same variants; registry-thread.js serves its port
+//   registry.js and so on   `tabmq/registry`, in the same variants; registry-thread.js serves its port.
+//               registry.lazy.js loads registry.chunk.js on demand
 //   amqp-shims.js and amqp-plugin.js   let amqplib run in a page; kafkajs-shims.js and kafkajs-plugin.js do that for kafkajs
 //   model.js and archive.js   other parts that only the page (www/js) uses
 //
@@ -248,6 +249,10 @@ const LAZY_JOBS = `export async function openJobs(...given) {
   return openJobs(...given)
 }
 `
+const LAZY_REGISTRY = `export async function openRegistry(...given) {
+  return (await import('./registry.chunk.js')).openRegistry(...given)
+}
+`
 
 /**
  * The default of Vite's `build.assetsInlineLimit`. Its query `?no-inline` would change the URL that service workers
@@ -326,7 +331,8 @@ async function bundleRegistry() {
   const inline = { ...texts, 'embedded.js': embedded, 'file-urls.js': NO_FILES }
   await bundle(source, { format: 'esm', texts })
   await bundle('registry.inline.js', { format: 'esm', source, texts: inline })
-  await writeLazyEntry(source, 'registry.')
+  await writeLazyEntry(source, 'registry.', 'registry.chunk.js')
+  await writeFile(join(out, 'registry.lazy.js'), LAZY_REGISTRY)
   await bundle('registry.node.js', { format: 'esm', source, texts, node: true })
   await bundle('registry.node.cjs', { format: 'cjs', source, texts, node: true })
 }
