@@ -121,7 +121,7 @@ test('an outbox deletes what a tab has committed just before its end', async (t)
 test('an outbox refuses the state of a newer tabmq, and changes nothing', async (t) => {
   const { cluster, admin } = await filled(t, 'orders')
   await commit(cluster, 'upstream.orders', 'orders', { offset: '3', metadata: NEWER })
-  await assert.rejects(cluster.upstream({ topic: 'orders', send: () => {} }), REFUSAL)
+  await assert.rejects(cluster.upstream({ topic: 'orders', send: () => true }), REFUSAL)
   const [{ partitions }] = await admin.fetchOffsets({ groupId: 'upstream.orders' })
   assert.deepEqual(partitions, [{ partition: 0, offset: '3', metadata: NEWER }])
   assert.deepEqual([await admin.listTopics(), await leftIn(cluster, 'orders')], [['orders'], 6])
