@@ -6,7 +6,7 @@ import { HOST_PREFIX, PORT } from './connections.js'
  * The defaults of a stored cluster. Kafka's seven days assume consumers that always run, but an app is mostly closed.
  * The hours are the weakest name of their setting, so every other way to set a retention wins.
  */
-const NO_EXPIRY = { 'log.retention.hours': '-1', 'offsets.retention.minutes': String(INT_MAX) }
+export const NO_EXPIRY = { 'log.retention.hours': '-1', 'offsets.retention.minutes': String(INT_MAX) }
 
 /**
  * The settings with which the brokers run.
