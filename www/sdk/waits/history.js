@@ -42,11 +42,11 @@ export class History {
    */
   #queues = new Map()
 
-  /** @type {Map<string, Start & { topicId: string }>} */
+  /** @type {Map<string, Start>} */
   #starts = new Map()
 
   /**
-   * Records the consumers that a poll has found, and forgets the start offsets of deleted topics.
+   * Records the consumers that a poll has found.
    * @param {Snapshot} snapshot
    */
   note({ number, logs, groups, server, brokersUptime }) {
@@ -61,10 +61,6 @@ export class History {
       const topicIds = new Map(topicsOf(group.members).map((topic) => [topic, logs.idOf(topic)]))
       this.#groups.set(group.name, { poll: number, uptime: brokersUptime, group, topicIds })
     }
-
-    const existing = new Set(logs.newest?.topics.map(({ id }) => id))
-    for (const [key, { topicId }] of logs.newest ? this.#starts : [])
-      if (!existing.has(topicId)) this.#starts.delete(key)
 
     if (!server) return
     for (const queue of server.work.queues) {
@@ -126,6 +122,6 @@ export class History {
    * @param {Start} start
    */
   noteStart(group, { log }, start) {
-    this.#starts.set(`${log.topicId} ${log.partition} ${group.name}`, { ...start, topicId: log.topicId })
+    this.#starts.set(`${log.topicId} ${log.partition} ${group.name}`, start)
   }
 }

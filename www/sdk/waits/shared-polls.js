@@ -7,7 +7,6 @@ import { Groups } from './groups.js'
 import { Logs } from './logs.js'
 
 /** @import { History } from './history.js' */
-/** @import { PollTiming } from './pace.js' */
 /** @import { ProgressResponse, BrokerProgress, ProgressRequest, ServerProgress, Turns } from './progress.js' */
 
 /**
@@ -31,9 +30,17 @@ import { Logs } from './logs.js'
  */
 
 /**
+ * When a wait wants its next poll.
+ * @typedef {object} Pace
+ * @property {number} pauseMs the least time until the next poll
+ * @property {boolean} needsTurn true if that poll is of no use until a broker or the queue server has done something
+ * @property {boolean} [isConfirming] true if that poll may end a `drained`
+ */
+
+/**
  * One wait's request for the next snapshot.
  * @typedef {object} Request
- * @property {PollTiming} pace
+ * @property {Pace} pace
  * @property {AbortSignal} ended
  * @property {(snapshot: Promise<Snapshot>) => void} resolve
  */
@@ -68,9 +75,6 @@ export class SharedPolls {
   /** @type {AbortController | undefined} */
   #pause
 
-  /** True if the cluster has run a turn between the last two polls. */
-  #isBusy = false
-
   #isRunning = false
 
   /**
@@ -86,7 +90,7 @@ export class SharedPolls {
 
   /**
    * Resolves with the snapshot of a poll that is sent after this call.
-   * @param {PollTiming} pace
+   * @param {Pace} pace
    * @param {AbortSignal} ended is aborted when the wait ends. The promise may then never settle
    * @returns {Promise<Snapshot>}
    */
@@ -126,8 +130,7 @@ export class SharedPolls {
     this.#closed.addEventListener('abort', end)
 
     if (this.#lastTurns) {
-      // A busy cluster will have run a turn by the end of the pause.
-      const awaitsTurn = needsTurn && !this.#lastLogs?.hasNewProbes && !(this.#isBusy && pauseMs > 0)
+      const awaitsTurn = needsTurn && !this.#lastLogs?.hasNewProbes
       const due = this.#owner.nextTurn(awaitsTurn ? this.#lastTurns : null, pauseMs)
       due.then(end, () => sleep(RETRY_MS, pause.signal).then(end))
       await sleep(SILENCE_MS, pause.signal)
@@ -162,7 +165,6 @@ export class SharedPolls {
     }
 
     this.#lastLogs = logs
-    this.#isBusy = JSON.stringify(snapshot.turns) !== JSON.stringify(this.#lastTurns)
     this.#lastTurns = snapshot.turns
     this.#history.note(snapshot)
     return snapshot

@@ -5,18 +5,18 @@
 // queue counters. Those numbers only grow, so there was a moment between the two polls at which everything was
 // finished. `drained` then also allows for messages that have yet to reach a broker (`GracePeriod`).
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
-import { localReaders, mayLinger, withPromptCommits } from '../kafka/index.js'
+import { localReaders, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
 import { Findings, blindSpotsText } from './findings.js'
+import { GracePeriod } from './grace.js'
 import { History } from './history.js'
 import { drainedOptions, waitForOptions } from './options.js'
-import { GracePeriod, PollBudget } from './pace.js'
 import { checkReady } from './ready.js'
 import { SharedPolls } from './shared-polls.js'
 
 /** @import { Options } from './options.js' */
-/** @import { Owner, Snapshot } from './shared-polls.js' */
+/** @import { Owner, Pace, Snapshot } from './shared-polls.js' */
 
 /**
  * All that a check needs. `firstOfWait` is the number of the wait's first poll.
@@ -31,6 +31,10 @@ import { SharedPolls } from './shared-polls.js'
  * @property {(poll: Poll) => void} check
  * @property {boolean} hasGrace true if the wait ends with a `GracePeriod`
  */
+
+/** After this many polls, a wait pauses 1 ms longer before each one, so that it does not slow a busy cluster. */
+const PROMPT_POLLS = 32
+const PAUSE_MAX_MS = 25
 
 /** The waits of one cluster in one tab or process, and what they share. */
 export class Waits {
@@ -97,7 +101,6 @@ export class Waits {
     const { topic, exchange } = options
     const polls = topic || exchange ? new SharedPolls(this.#cluster, { topic, exchange }) : this.#polls
     const firstOfWait = history.polls + 1
-    const budget = new PollBudget()
 
     /**
      * The state that the latest polls have found, if they found no pending work.
@@ -105,10 +108,10 @@ export class Waits {
      */
     let lastClean
 
-    /** @type {import('./pace.js').PollTiming} */
+    /** @type {Pace} */
     let pace = { pauseMs: 0, needsTurn: false }
 
-    for (;;) {
+    for (let count = 1; ; count++) {
       const findings = new Findings()
       // A poll fails while another tab takes the cluster over.
       const snapshot = await polls.next(pace, ended).catch((error) => {
@@ -121,7 +124,7 @@ export class Waits {
 
       if (snapshot) check({ ...snapshot, firstOfWait, options, history, findings })
       report(findings)
-      const pauseMs = budget.spend(snapshot)
+      const pauseMs = snapshot ? Math.min(Math.max(count - PROMPT_POLLS, 0), PAUSE_MAX_MS) : PAUSE_MAX_MS
       if (!snapshot || findings.pending.length > 0) {
         pace = { pauseMs, needsTurn: !findings.hasLocalWork }
         lastClean = undefined
@@ -136,15 +139,9 @@ export class Waits {
         continue
       }
 
-      // A cluster without activity ends the grace period early, unless records may linger in a producer, as they do by
-      // default in the Java client and librdkafka.
-      const { grace } = lastClean
-      grace.note(snapshot)
-      const trustsQuiet = !mayLinger() && !snapshot.logs.hasForeignReaders
-      if (!hasGrace || grace.isOver || (trustsQuiet && grace.isQuiet)) return
-
-      const quietPauseMs = grace.hasSeenTurn ? Math.min(pauseMs, grace.leftMs) : 0
-      pace = { pauseMs: trustsQuiet ? quietPauseMs : grace.leftMs, needsTurn: false, isConfirming: true }
+      const graceMs = hasGrace ? lastClean.grace.pauseAfter(snapshot) : undefined
+      if (graceMs === undefined) return
+      pace = { pauseMs: graceMs, needsTurn: false, isConfirming: true }
     }
   }
 }
