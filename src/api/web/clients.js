@@ -154,7 +154,9 @@ class Reader {
   constructor(cluster, admin, options, wake, forget) {
     this.#admin = admin
     this.#groupId = options.groupId ?? ''
-    const consumer = (this.#consumer = cluster.kafka().consumer({ ...options, maxPollRecords: BATCH_RECORDS_MAX }))
+    // Rust can't set a client id, and `drained` must be able to leave out a reader without leaving out the groups.
+    const kafka = cluster.kafka(options.groupId ? {} : { clientId: 'tabmq-read' })
+    const consumer = (this.#consumer = kafka.consumer({ ...options, maxPollRecords: BATCH_RECORDS_MAX }))
     this.#closed = cluster.closed
     this.#wake = wake
     this.#forget = forget

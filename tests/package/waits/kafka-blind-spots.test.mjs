@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka } from '../../../dist/sdk/node.js'
+import { clientsOf } from '../../../src/api/web/clients.js'
 import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
 import { ONE_BROKER } from '../amqp/tools.mjs'
 import { gated, join, outlasts, refusalOf, spotsOf } from './tools.mjs'
@@ -43,7 +44,7 @@ test('a test leaves out its own consumer, by its group or its client id', async 
   billing.open()
   assert.deepEqual(await cluster.drained({ except }), { blindSpots: [] })
   assert.deepEqual(await cluster.drained({ except: [{ clientId: 'test' }] }), { blindSpots: [] })
-  await outlasts((limit) => cluster.drained(limit), /group 'probe' .* option except: \[{ group: 'probe' }\]$/)
+  await outlasts((limit) => cluster.drained(limit), /group 'probe' .* pass except: \[{ group: 'probe' }\]$/)
 })
 
 test('a consumer without a group that the wait cannot ask is a blind spot, also beside a member with its client id', async (t) => {
@@ -68,7 +69,7 @@ test('a consumer without a group that the wait cannot ask is a blind spot, also 
   await join(t, brokers, 'billing', { clientId: 'shop' })
   await cluster.waitFor({ group: 'billing' })
   await send('b')
-  assert.match((await refusalOf(cluster.drained())).message, /give it a client id of its own/)
+  assert.match((await refusalOf(cluster.drained())).message, /give it a client id or a connection name of its own/)
 
   await reader.consumer.disconnect()
   await until('it has gone', async () => (await cluster.drained({ strict: false })).blindSpots.length === 0)
@@ -92,6 +93,32 @@ test("drained waits for the handlers of this thread's readers, also after each k
   await reader.consumer.disconnect()
   await send('b')
   await cluster.drained()
+})
+
+test("the error does not advise to leave out a reader's client id if the app's group has it too", async (t) => {
+  const { cluster, brokers, send } = await withOrders(t)
+  await join(t, brokers, 'billing', { clientId: 'shop', fromBeginning: true })
+  const reader = await readAlone(t, cluster.kafka({ clientId: 'shop' }))
+  reader.close()
+  await send('a')
+  await outlasts((limit) => cluster.drained(limit), /ms: client 'shop' has a lag [^;]* give it a client id/)
+})
+
+test("a stream of Rust's `read` can be left out, and its groups are still waited for", async (t) => {
+  const { cluster, send } = await withOrders(t)
+  const clients = clientsOf(cluster)
+  const [stream, member] = [{ topic: 'orders' }, { groupId: 'billing' }].map((one) => clients.reader(one, () => {}))
+  defer(t, () => Promise.all([stream.close(), member.close()]))
+  await stream.run()
+  await member.subscribe(['orders'], true)
+  await send('a')
+
+  await outlasts((limit) => cluster.drained(limit), /except: .*{ clientId: 'tabmq-read' }/)
+  const except = [{ clientId: 'tabmq-read' }]
+  await outlasts((limit) => cluster.drained({ except, ...limit }), /ms: group 'billing' [^;]*$/)
+  await until('the member has the record', () => member.take() >= 0)
+  await member.commit('orders', 0, 0)
+  await cluster.drained({ except })
 })
 
 test('drained waits for a reader that starts again after a crash', async (t) => {

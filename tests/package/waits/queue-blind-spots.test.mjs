@@ -78,7 +78,7 @@ test('messages that a consumer has left fail the wait until a reset, and the err
   assert.deepEqual(await cluster.drained({ except: [{ queue: 'mail' }] }), { blindSpots: [] })
 
   assert.ok(await sender.get('mail'))
-  await outlasts((limit) => cluster.drained(limit), /0 ready and 1 unacknowledged.* option except/)
+  await outlasts((limit) => cluster.drained(limit), /0 ready and 1 unacknowledged.* pass except/)
 
   await cluster.reset({ keepDefinitions: true })
   await publish(sender, 'mail', ['b'])
@@ -141,6 +141,20 @@ test('automatic acks are a blind spot from the first message on', async (t) => {
   assert.match(message, /'news'.* Subscribe with ack: 'client-individual'/)
 })
 
+test('the error names an `except` that also works in the next run, and in a wait for that queue', async (t) => {
+  const { cluster, connect, sender } = await withMail(t)
+  const probe = await connect(undefined)
+  const { queue } = await probe.assertQueue('', { exclusive: true })
+  await probe.consume(queue, () => {}, { noAck: true })
+  await publish(sender, queue, ['a'])
+  assert.match((await refusalOf(cluster.drained())).message, /own consumer, give it .* a connection name of its own/)
+
+  await (await connect('mailer')).consume('mail', () => {}, { noAck: true })
+  await publish(sender, 'mail', ['a'])
+  assert.match((await refusalOf(cluster.drained({ queue: 'mail' }))).message, /except: \[{ clientId: 'mailer' }\]/)
+  await cluster.drained({ queue: 'mail', except: [{ clientId: 'mailer' }] })
+})
+
 test('direct reply-to is no blind spot, and a library that acks early is one until it is trusted', async (t) => {
   const { cluster, connect, sender } = await withMail(t)
   const worker = await connect('celery', { product: 'py-amqp' })
@@ -164,10 +178,7 @@ test('an exchange stands for the queues behind it, whose names may be generated'
   const { cluster, connect, sender } = await withMail(t)
   const target = { exchange: 'events' }
   await sender.assertExchange('events', 'topic')
-  await outlasts(
-    (limit) => cluster.waitFor({ exchange: 'event', ...limit }),
-    /no exchange 'event' \(similar: exchange 'events'/,
-  )
+  await outlasts((limit) => cluster.waitFor({ exchange: 'event', ...limit }), /no exchange 'event'$/)
   await outlasts((limit) => cluster.waitFor({ ...target, ...limit }), /no queue is bound to exchange 'events'/)
 
   await sender.assertExchange('orders', 'fanout')

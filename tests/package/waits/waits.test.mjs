@@ -38,10 +38,7 @@ test('a consumer that starts at the end is ready only when it has found the end'
   assert.deepEqual([billing.got, audit.got], [['new'], ['old', 'new']])
 
   await outlasts((limit) => cluster.waitFor({ group: 'billing', consumers: 2, ...limit }), /has 1 of 2 consumers/)
-  await outlasts(
-    (limit) => cluster.drained({ group: 'biling', ...limit }),
-    /no group 'biling' \(similar: group 'billing'\)/,
-  )
+  await outlasts((limit) => cluster.drained({ group: 'biling', ...limit }), /no group 'biling', only .*'billing'/)
   await outlasts((limit) => cluster.waitFor({ topic: 'orders', ...limit }), /not open. For the Kafka topic 'orders'/)
 })
 
@@ -221,7 +218,7 @@ test('queues of each type, streams and queues with a Kafka topic wait for their 
     }
     await Promise.all([cluster.drained(target), cluster.drained(), consuming])
   }
-  await outlasts((limit) => cluster.waitFor({ queue: 'quorum', ...limit }), /similar: queue 'quorum' in vhost 'shop'/)
+  await outlasts((limit) => cluster.waitFor({ queue: 'quorum', ...limit }), /only .*queue 'quorum' in vhost 'shop'/)
 
   await channel.assertQueue('unread')
   await publish(channel, 'unread', ['a'])
@@ -252,7 +249,7 @@ test('JMS topics count their subscribers, and delayed or unselected messages are
   await client.call('SUBSCRIBE', { id: 1, ack, destination: '/topic/prices.tea' })
   await client.call('SUBSCRIBE', { id: 2, ack, destination: '/topic/news' })
   await outlasts((limit) => cluster.waitFor({ topic: 'prices.tea', consumers: 2, ...limit }), /has 1 of 2 consumers/)
-  await outlasts((limit) => cluster.waitFor({ topic: 'price.tea', ...limit }), /similar: topic 'prices.tea'/)
+  await outlasts((limit) => cluster.waitFor({ topic: 'price.tea', ...limit }), /only .*topic 'prices.tea'/)
   client.write('SUBSCRIBE', { id: 3, destination: '/topic/prices.*' })
   client.write('SUBSCRIBE', { id: 4, ack, destination: '/queue/mail', selector: "land = 'fi'" })
   await cluster.waitFor({ topic: 'prices.tea', consumers: 2 })

@@ -47,14 +47,14 @@ function checkNamedGroup(poll, name) {
 
   const group = groups.get(name)
   if (group && (group.members.length > 0 || history.topicsOf(poll, group).length > 0)) checkGroup(poll, group)
-  else findings.pending.push(group ? `group '${name}' has no consumers` : () => whyNoGroup(poll))
+  else findings.pending.push(group ? `group '${name}' has no consumers` : whyNoGroup(poll))
 }
 
 /** @param {Poll} poll */
 function checkNamedQueues(poll) {
   const { findings, options } = poll
   const queues = namedQueues(poll)
-  if (queues.length === 0) findings.pending.push(() => whyNoQueues(poll))
+  if (queues.length === 0) findings.pending.push(whyNoQueues(poll))
 
   for (const queue of queues.filter((queue) => !isExcepted(options, queue))) {
     checkQueue(poll, queue)

@@ -6,13 +6,13 @@
 /** The end of a reason for a group or queue that has no consumer at present. */
 export const MAY_COME_BACK = ', and its consumers may come back'
 /** The most items of a list in an error. */
-const SHOWN_MAX = 10
+export const SHOWN_MAX = 10
 
 /** The lists to which the checks of one poll add. */
 export class Findings {
   /**
-   * A sentence for each piece of pending work. A costly one is a function, which is called only for an error.
-   * @type {(string | (() => string))[]}
+   * A sentence for each piece of pending work.
+   * @type {string[]}
    */
   pending = []
 
@@ -31,7 +31,7 @@ export class Findings {
   /** True if work is pending in this thread, where it can end without a request to a broker. */
   hasLocalWork = false
 
-  /** @type {ConsumerSelector[]} */
+  /** @type {(ConsumerSelector | undefined)[]} */
   #owners = []
 
   /** @type {Map<string, BlindSpot>} */
@@ -44,7 +44,7 @@ export class Findings {
   /**
    * Adds pending work that `except` can leave out.
    * @param {string} reason
-   * @param {ConsumerSelector} owner
+   * @param {ConsumerSelector | undefined} owner
    */
   addWork(reason, owner) {
     this.pending.push(reason)
@@ -64,15 +64,14 @@ export class Findings {
    * @param {boolean} mayExcept false if the wait names the only group or queue that it checks
    */
   explain(mayExcept) {
-    const reasons = new Set(this.pending.map((reason) => (typeof reason === 'string' ? reason : reason())))
+    const reasons = new Set(this.pending)
     const shown = [...reasons].slice(0, SHOWN_MAX)
     if (reasons.size > SHOWN_MAX) shown.push(`and ${reasons.size - SHOWN_MAX} more`)
 
     const sentences = [shown.join('; ') || 'messages are still being sent', ...this.advice]
     if (mayExcept && this.#owners.length > 0)
       sentences.push(
-        "If that consumer has stopped on purpose, or is the test's own, leave it out with the option " +
-          optionText('except', ...this.#owners),
+        `If that consumer has stopped on purpose, or is the test's own, ${cure('except', ...this.#owners)}`,
       )
     if (this.#blindSpots.size > 0) sentences.push(`Also, ${blindSpotsText(this.blindSpots)}`)
     return sentences.join('. ')
@@ -86,11 +85,14 @@ export function blindSpotsText(blindSpots) {
 }
 
 /**
- * The option `except` or `trust`, as a user would write it.
+ * Tells the user to pass the option `except` or `trust`.
  * @param {'except' | 'trust'} option
- * @param {ConsumerSelector[]} selectors
+ * @param {(ConsumerSelector | undefined)[]} selectors undefined for a consumer that has no lasting name of its own
  */
-export function optionText(option, ...selectors) {
-  const texts = new Set(selectors.flatMap(Object.entries).map(([key, name]) => `{ ${key}: '${name}' }`))
-  return `${option}: [${[...texts].slice(0, SHOWN_MAX).join(', ')}]`
+export function cure(option, ...selectors) {
+  if (selectors.includes(undefined))
+    return `give it a client id or a connection name of its own, and pass that in ${option}: [{ clientId }]`
+
+  const texts = selectors.flatMap((one) => Object.entries(one ?? {})).map(([key, name]) => `{ ${key}: '${name}' }`)
+  return `pass ${option}: [${[...new Set(texts)].slice(0, SHOWN_MAX).join(', ')}]`
 }

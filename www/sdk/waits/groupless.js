@@ -1,6 +1,6 @@
 // Checks the Kafka consumers that have no group, including tables. They commit nothing, so only those that run in this
 // thread can say when they have finished.
-import { optionText } from './findings.js'
+import { cure } from './findings.js'
 import { isRestoreConsumer } from './libraries.js'
 import { nonMembersOf } from './non-members.js'
 import { isSelected } from './options.js'
@@ -14,9 +14,9 @@ import { lagReason, workByPartition } from './partitions.js'
  * @param {Poll} poll
  * @param {LocalClients} local
  */
-export function checkLocalReaders(poll, { readers }) {
+export function checkLocalReaders(poll, local) {
   const { logs, findings, options } = poll
-  for (const { clientId, topic, readCommitted, follows, position } of readers) {
+  for (const { clientId, topic, readCommitted, follows, position } of local.readers) {
     if (isSelected(options.except, { clientId })) continue
 
     const name = `client '${clientId}'`
@@ -25,8 +25,11 @@ export function checkLocalReaders(poll, { readers }) {
           lagReason(logs.lag(log, position(index), readCommitted)),
         )
       : [`${name} has not caught up with '${topic}'`]
-    for (const reason of reasons) findings.addWork(reason, { clientId })
-    findings.hasLocalWork ||= reasons.length > 0
+    if (reasons.length === 0) continue
+
+    const selector = selectorOf(poll, local, clientId, topic)
+    for (const reason of reasons) findings.addWork(reason, selector)
+    findings.hasLocalWork = true
   }
 }
 
@@ -35,12 +38,12 @@ export function checkLocalReaders(poll, { readers }) {
  * @param {Poll} poll
  * @param {LocalClients} local
  */
-export function checkRemoteReaders(poll, { host }) {
+export function checkRemoteReaders(poll, local) {
   const { logs, groups, findings, options } = poll
   for (const partition of logs.partitions()) {
     const { topic, log } = partition
     // Only tabmq's own consumers say that they have no group. Other ones are found by counting.
-    const own = log.groupless?.filter((reader) => reader.isOpen && reader.host !== host) ?? []
+    const own = log.groupless?.filter((reader) => reader.isOpen && reader.host !== local.host) ?? []
     const others = log.readers.filter((reader) => reader.software !== 'tabmq' && !isRestoreConsumer(reader))
     const foreign = [...new Set(others.map(({ clientId }) => clientId))].flatMap((clientId) => {
       const { count, standalone } = nonMembersOf(poll, partition, clientId)
@@ -50,16 +53,25 @@ export function checkRemoteReaders(poll, { host }) {
     for (const { clientId, lastDelivery, offset } of [...own, ...foreign]) {
       if ((!lastDelivery && offset >= log.end) || isSelected(options.except, { clientId })) continue
 
-      const isShared = groups.all.some(({ members }) => members.some((member) => member.clientId === clientId))
       const mayCommit = groups.groupsUsedBy(partition, clientId).some(({ hasJoined }) => !hasJoined)
       const message =
         `drained can't see when client '${clientId}' has finished a record of '${topic}', because it reads without a ` +
         "group. Give it a group id, and commit after each handler. If it is the test's own consumer, " +
-        (isShared
-          ? 'give it a client id of its own, and name that in except.'
-          : `pass ${optionText('except', { clientId })}.`) +
-        (mayCommit ? ` If it commits without joining its group, pass ${optionText('trust', { clientId })}.` : '')
+        `${cure('except', selectorOf(poll, local, clientId, topic))}.` +
+        (mayCommit ? ` If it commits without joining its group, ${cure('trust', { clientId })}.` : '')
       findings.addBlindSpot({ kind: 'noGroup', message, clientId, topic })
     }
   }
+}
+
+/**
+ * Names a reader by its client id, unless `except` would then also leave out a group or a reader of another topic.
+ * @param {Poll} poll
+ * @param {LocalClients} local
+ * @param {string} clientId
+ * @param {string} topic
+ */
+function selectorOf({ groups }, { readers }, clientId, topic) {
+  const others = [...groups.all.flatMap(({ members }) => members), ...[...readers].filter((one) => one.topic !== topic)]
+  return others.some((other) => other.clientId === clientId) ? undefined : { clientId }
 }

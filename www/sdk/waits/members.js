@@ -1,6 +1,6 @@
 // Checks a Kafka consumer group by its members and their commits: whether it is ready, for `waitFor`, and whether it
 // has finished, for `drained`.
-import { optionText } from './findings.js'
+import { cure } from './findings.js'
 import { notYetFetched, topicsOf } from './groups.js'
 import { earlyCommitOf, isLibrdkafka, lagAdvice } from './libraries.js'
 import { oncePer } from './once.js'
@@ -139,7 +139,7 @@ export function checkLibrary({ findings, options }, group, readers) {
   const { clientId } = reader
   const message =
     `drained can't see when client '${clientId}' of group '${group}' has finished a record: ${library.habit}. ` +
-    `${library.advice}. If it commits only after its work, pass ${optionText('trust', { group })}.`
+    `${library.advice}. If it commits only after its work, ${cure('trust', { group })}.`
   findings.addBlindSpot({ kind: 'earlyAck', message, clientId, group })
 }
 

@@ -3,7 +3,7 @@
 // - A *standalone* consumer assigns itself partitions, and commits for a group without joining it.
 // - A *former member* has left its group, perhaps in a crash.
 // - A *removed member* is still connected, and will join again when it notices. `reset` removes all members.
-import { MAY_COME_BACK, optionText } from './findings.js'
+import { MAY_COME_BACK, cure } from './findings.js'
 import { checkLibrary, isReplaying } from './members.js'
 import { isSelected } from './options.js'
 import { lagReason, reasonsByPartition } from './partitions.js'
@@ -61,7 +61,7 @@ export function countStandalone(poll, group) {
 
     // Even a commit may be an admin's, and the fetches those of another consumer with the same client id.
     if (isKnownConsumer(poll, client)) ready++
-    else findings.advice.add(`If client '${clientId}' reads without joining, pass ${optionText('trust', { clientId })}`)
+    else findings.advice.add(`If client '${clientId}' reads without joining, ${cure('trust', { clientId })}`)
   }
   return ready
 }

@@ -1,6 +1,6 @@
 // Checks whether the messages of a queue are finished. This covers the queues of RabbitMQ's and ActiveMQ's clients, and
 // those of jobs.
-import { optionText } from './findings.js'
+import { cure } from './findings.js'
 import { earlyAckOf, isCeleryControlQueue, manualAckAdvice } from './libraries.js'
 import { isSelected } from './options.js'
 import { lagReason, workByPartition } from './partitions.js'
@@ -17,13 +17,17 @@ function clientName({ id, product, protocol, address }) {
   return id ? `client '${id}'` : `the ${product || protocol} client at ${address.split(' -> ')[0]}`
 }
 
+/** The names of queues and clients that the server or a library has made up. They differ in the next run. */
+const GENERATED = /^(amq\.gen-|stomp-subscription-|subscription:|temp-queue:|ID:)/
+
+/** @param {Client} [client] */
+const clientSelector = (client) => (client?.id && !GENERATED.test(client.id) ? { clientId: client.id } : undefined)
+
 /**
- * The selector that names a queue. A generated name would differ in the next run, so a client's id is then better.
  * @param {Queue} queue
  * @param {Client} [client]
  */
-const selectorOf = ({ name }, client) =>
-  name.startsWith('amq.gen-') && client?.id ? { clientId: client.id } : { queue: name }
+const selectorOf = ({ name }, client) => (GENERATED.test(name) ? clientSelector(client) : { queue: name })
 
 /**
  * True if a client has cancelled a consumer or called `get`. It may be shutting down or reconnecting, or may subscribe
@@ -115,9 +119,11 @@ function checkAcks({ findings, options }, queue) {
   const readers = queue.lastReader?.isOpen ? [...queue.consumers, queue.lastReader] : queue.consumers
   for (const { client, hasAutoAcked } of readers.filter(isRelevant)) {
     if (!hasAutoAcked) continue
+    // A wait can't leave out the queue that it names.
+    const selector = options.queue ? clientSelector(client) : selectorOf(queue, client)
     const message =
       `drained can't see when ${clientName(client)} has finished a message of ${name}, because it uses automatic acks. ` +
-      `${manualAckAdvice(client.protocol)}. If it is the test's own consumer, pass ${optionText('except', selectorOf(queue, client))}.`
+      `${manualAckAdvice(client.protocol)}. If it is the test's own consumer, ${cure('except', selector)}.`
     findings.addBlindSpot({ kind: 'autoAck', message, ...subjectOf(queue, client) })
   }
 
@@ -127,7 +133,7 @@ function checkAcks({ findings, options }, queue) {
     if (!library || consumer.hasAutoAcked || isSelected(options.trust, subject)) continue
     const message =
       `drained can't see when ${clientName(consumer.client)} has finished a message of ${name}: ${library.habit}. ` +
-      `${library.advice}. If it acknowledges only after its work, pass ${optionText('trust', selectorOf(queue, consumer.client))}.`
+      `${library.advice}. If it acknowledges only after its work, ${cure('trust', selectorOf(queue, consumer.client))}.`
     findings.addBlindSpot({ kind: 'earlyAck', message, ...subject })
   }
 }

@@ -23,7 +23,7 @@ export function checkReady(poll, consumers) {
 
   if (standalone > 0) findings.pending.push(`group '${name}' has ${standalone} of ${consumers} consumers`)
   else if (group) checkMembersReady(poll, group, consumers)
-  else findings.pending.push(() => whyNoGroup(poll))
+  else findings.pending.push(whyNoGroup(poll))
 }
 
 /**
@@ -33,7 +33,7 @@ export function checkReady(poll, consumers) {
 function checkQueuesReady(poll, consumers) {
   const { findings, options } = poll
   const queues = namedQueues(poll)
-  if (queues.length === 0) return void findings.pending.push(() => whyNoQueues(poll))
+  if (queues.length === 0) return void findings.pending.push(whyNoQueues(poll))
 
   const ready = queues.flatMap((queue) =>
     queue.consumers.filter(

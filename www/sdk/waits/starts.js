@@ -38,9 +38,7 @@ export function unfinishedWithoutCommit(poll, group, partition) {
     return undefined
   }
 
-  const { readers } = peers
-  const start = knownStart?.offset ?? (readers.length === 1 ? startOfConsumer(readers[0], partition, peers) : undefined)
-  return `has no commit and a lag of ${start === undefined ? `up to ${lagFrom(0)}` : lagFrom(start)} in`
+  return `has no commit and a lag of ${knownStart ? lagFrom(knownStart.offset) : `up to ${lagFrom(0)}`} in`
 }
 
 /**

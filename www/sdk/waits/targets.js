@@ -1,6 +1,6 @@
 // Finds the group or the queues that a wait names, or says why they are missing.
+import { SHOWN_MAX } from './findings.js'
 import { queueName } from './queues.js'
-import { similar } from './similar.js'
 
 /** @import { Options } from './options.js' */
 /** @import { Poll } from './waits.js' */
@@ -23,33 +23,26 @@ export function targetName({ queue = '', topic, exchange, vhost }) {
 }
 
 /** @param {Poll} poll */
-export function whyNoGroup(poll) {
-  const { group = '' } = poll.options
-  return `there is no group '${group}'${similar(group, groupsAndQueues(poll))}`
-}
+export const whyNoGroup = ({ groups, options }) =>
+  `there is no group '${options.group}'${only(groups.all, ({ name }) => `'${name}'`)}`
 
 /** @param {Poll} poll */
-export function whyNoQueues(poll) {
-  const { logs, server, serverPendingReason, options } = poll
+export function whyNoQueues({ logs, server, serverPendingReason, options }) {
   const name = options.queue ?? options.topic ?? options.exchange ?? ''
   const hint = logs.idOf(name) ? `. For the Kafka topic '${name}', name its consumers' group` : ''
   if (!server) return serverPendingReason ?? `the queues are not open${hint}`
 
-  const { topics, exchanges } = server.work
-  if (options.exchange && exchanges.includes(name)) return `no queue is bound to ${targetName(options)}`
-
-  const known = [
-    ...(options.topic ? topics : []).map((name) => ({ name, shown: `topic '${name}'` })),
-    ...[...new Set(exchanges)].map((name) => ({ name, shown: `exchange '${name}'` })),
-    ...groupsAndQueues(poll),
-  ]
-  return `there is no ${options.topic ? 'subscription to ' : ''}${targetName(options)}${similar(name, known)}${hint}`
+  const { queues, topics, exchanges } = server.work
+  const target = targetName(options)
+  if (options.queue) return `there is no ${target}${only(queues, queueName)}${hint}`
+  if (options.topic) return `there is no subscription to ${target}${only(topics, (one) => `the topic '${one}'`)}${hint}`
+  return exchanges.includes(name) ? `no queue is bound to ${target}` : `there is no ${target}${hint}`
 }
 
-/** @param {Poll} poll */
-function groupsAndQueues({ groups, server }) {
-  return [
-    ...groups.all.map(({ name }) => ({ name, shown: `group '${name}'` })),
-    ...(server?.work.queues ?? []).map((queue) => ({ name: queue.name, shown: queueName(queue) })),
-  ]
-}
+/**
+ * Lists what exists, in case the name is misspelt.
+ * @template T
+ * @param {T[]} all
+ * @param {(one: T) => string} nameOf
+ */
+const only = (all, nameOf) => (all.length > 0 && all.length <= SHOWN_MAX ? `, only ${all.map(nameOf).join(', ')}` : '')
