@@ -6,6 +6,7 @@ import { Server } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createCluster } from '../../../../dist/sdk/node.js'
+import { tryLock } from '../../../../www/sdk/node/folder/lock.js'
 import { defer, open, sendTo, tabmq } from '../../../support/node.mjs'
 import { filesIn, scratch } from './folder-tools.mjs'
 
@@ -32,6 +33,13 @@ test("other users can read neither a folder's files, nor an older folder's, nor 
   assert.deepEqual(shared(['data', ...entries]), ['data'])
 })
 
+/** The lock's other place is the folder for temporary files. */
+function useOwnTmpdir(t) {
+  const { TMPDIR } = process.env
+  process.env.TMPDIR = scratch(t)
+  defer(t, () => (TMPDIR === undefined ? delete process.env.TMPDIR : (process.env.TMPDIR = TMPDIR)))
+}
+
 const failure = (code, syscall) => Object.assign(new Error(`${syscall} ${code}`), { code, syscall })
 
 for (const [lack, listenFails] of Object.entries({
@@ -41,10 +49,7 @@ for (const [lack, listenFails] of Object.entries({
 }))
   test(`a folder on a file system without ${lack} opens, and is locked`, UNIX, async (t) => {
     const dataDir = scratch(t)
-    // The lock's other place is the folder for temporary files.
-    const { TMPDIR } = process.env
-    process.env.TMPDIR = scratch(t)
-    defer(t, () => (TMPDIR === undefined ? delete process.env.TMPDIR : (process.env.TMPDIR = TMPDIR)))
+    useOwnTmpdir(t)
     const { listen } = Server.prototype
     t.mock.method(Server.prototype, 'listen', function (options, ...rest) {
       const error = options?.path?.startsWith(dataDir) && listenFails(options)
@@ -60,3 +65,21 @@ for (const [lack, listenFails] of Object.entries({
     await open(t, { dataDir, ...ONE })
     await assert.rejects(createCluster({ dataDir }), { name: 'TabmqClusterInUseError' })
   })
+
+test('of two contenders at once, at most one gets the lock, even if one has no sockets', UNIX, async (t) => {
+  const dataDir = scratch(t)
+  useOwnTmpdir(t)
+  const { listen } = Server.prototype
+  let calls = 0
+  let second
+  t.mock.method(Server.prototype, 'listen', function (...args) {
+    if (++calls === 1) throw failure('EACCES', 'listen')
+    // The second begins just before the first has a socket in the other place.
+    if (calls === 2) second = tryLock(dataDir)
+    return listen.apply(this, args)
+  })
+  const attempts = [await tryLock(dataDir), await second]
+  const releases = attempts.flatMap((attempt) => ('release' in attempt ? attempt.release : []))
+  for (const release of releases) release()
+  assert.ok(releases.length <= 1)
+})

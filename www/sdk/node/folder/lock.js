@@ -27,7 +27,7 @@ export const LOCK_NAME = /^lock-(\d+)-[\da-f]{8}$/
 /** The longest path of a folder whose sockets have addresses of at most 103 bytes, as macOS demands. */
 const PATH_BYTES_MAX = 80
 /** These errors may pass, so another contender could still get a socket in the folder. */
-const SHORTAGES = ['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS']
+const SHORTAGES = ['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS', 'EAGAIN']
 
 /** @typedef {{ release: () => void } | { holder: string }} Attempt `holder`: such as "process 123" */
 
@@ -52,8 +52,7 @@ export async function tryLock(folder) {
   if (process.platform === 'win32') return lockByPipe(`\\\\.\\pipe\\${name}`)
   const external = join(tmpdir(), name)
   try {
-    const holder = await holderIn(external)
-    return holder ? { holder } : await lockIn(folder)
+    return await lockIn(folder, external)
   } catch (error) {
     if (!['listen', 'connect'].includes(error.syscall) || SHORTAGES.includes(error.code)) throw error
     accessSync(folder, constants.W_OK)
@@ -61,10 +60,8 @@ export async function tryLock(folder) {
 
   // The file system has no sockets, and each says so with another error. Then the lock holds among those who share the
   // folder for temporary files.
-  const holder = await holderIn(folder)
-  if (holder) return { holder }
   mkdirSync(external, { recursive: true })
-  return lockIn(external)
+  return lockIn(external, folder)
 }
 
 /**
@@ -111,9 +108,10 @@ async function lockByPipe(pipe) {
 
 /**
  * @param {string} folder
+ * @param {string} otherPlace checked too, because one contender may get a socket where another can't
  * @returns {Promise<Attempt>}
  */
-async function lockIn(folder) {
+async function lockIn(folder, otherPlace) {
   const ownName = `lock-${process.pid}-${randomBytes(4).toString('hex')}`
   return withShortPath(folder, async (shortPath) => {
     const server = await listenAt(join(shortPath, ownName))
@@ -126,7 +124,7 @@ async function lockIn(folder) {
     if (releases.add(release).size === 1) process.on('exit', releaseAll)
     try {
       await admitContenders(join(shortPath, ownName))
-      const holder = await otherHolder(shortPath, ownName)
+      const holder = (await otherHolder(shortPath, ownName)) ?? (await holderIn(otherPlace))
       if (!holder) return { release }
       release()
       return { holder }
