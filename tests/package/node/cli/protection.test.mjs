@@ -16,7 +16,7 @@ test('the command refuses a flag that it would drop, before it writes anything',
   const user = ['--user', 'app:secret']
   const tls = ['--tls-cert', certFile, '--tls-key', keyFile]
   for (const [reason, ...flags] of /** @type {[RegExp, ...string[]][]} */ ([
-    [/--user: protects no port/, '--listener', 'PLAINTEXT:0', ...user, ...stored],
+    [/--user: protects no port/, '--listener', 'PLAINTEXT:0', '--control-port', '0', ...user, ...stored],
     [/--user: protects no port/, '--listener', 'SSL:0', ...user, ...tls, '--config-file', project],
     [/--user: protects no port.* tls is not set/, '--config', 'listeners=SASL_SSL://:0', ...user, ...stored],
     [/--tls-cert: protects no port/, '--listener', 'SASL_PLAINTEXT:0', ...user, ...tls, ...stored],

@@ -227,7 +227,6 @@ async function runCluster() {
     dataDir,
     queuePorts: portDecisions,
     hasRegistry: (registryPort ?? plan?.registry?.port) !== undefined,
-    hasControlPort: controlPort !== null,
   })
   if (volumeFolder) prepareVolumeFolder(volumeFolder)
 

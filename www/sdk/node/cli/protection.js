@@ -1,4 +1,5 @@
-// Refuses a start in which `--user` or `--tls-cert` would protect no port. It runs before the cluster is opened.
+// Refuses a start in which `--user` or `--tls-cert` would protect no port for clients. The control port does not count,
+// because a client can read and delete the same data. It runs before the cluster is opened.
 import { registryAccess } from '../access.js'
 import { configNamed } from '../config/config-names.js'
 import { storedIn } from '../folder/read-folder.js'
@@ -17,7 +18,6 @@ import { printable, refuse } from './arguments.js'
  * @property {string} [dataDir]
  * @property {ReturnType<typeof import('./queue-services.js').decidedPorts>} queuePorts
  * @property {boolean} hasRegistry
- * @property {boolean} hasControlPort
  */
 
 /**
@@ -27,9 +27,6 @@ import { printable, refuse } from './arguments.js'
 export function checkProtection(flags, start) {
   if (!flags.users && !flags.tls) return
   const listeners = listenersOf(flags, start)
-  // The control port takes both flags.
-  if (start.hasControlPort) return
-
   const protocols = listeners.flatMap(({ isOpen = true, protocol }) => (isOpen ? protocol : []))
   const registry = start.hasRegistry && registryAccess(start.plan, flags, { isGuarded: false })
   const others = [
@@ -42,7 +39,10 @@ export function checkProtection(flags, start) {
    * @param {string} protocol
    */
   const refuseIdle = (flag, protocol) =>
-    refuse(`${flag}: protects no port. ${printable(closed ?? `Give a listener ${protocol}, or leave the flag out`)}`, 2)
+    refuse(
+      `${flag}: protects no port for clients. ${printable(closed ?? `Give a listener ${protocol}, or leave the flag out`)}`,
+      2,
+    )
 
   if (flags.users && !protocols.some(hasLogin) && !others.some(({ users }) => users === flags.users))
     refuseIdle('--user', 'the protocol SASL_PLAINTEXT or SASL_SSL')
