@@ -163,7 +163,9 @@ test('flags override the file, and a data folder keeps its brokers and its id', 
   const refused = tabmq(t, ...common, '--brokers', '2')
   assert.deepEqual(await refused.closed, [2, null])
   assert.match(refused.printed.err, /--brokers: the data folder .*data has 1\./)
+  assert.match(await refusalOf(t, 2, ...common), /is 2 in the file, but 1 .* Add --brokers 1/)
 
+  common.push('--brokers', '1')
   assert.match(await refusalOf(t, 2, ...common), /--config-file: clusterId: /)
   assert.match(await refusalOf(t, 2, ...common, '--cluster-id', 'other'), /--cluster-id: /)
 
@@ -171,8 +173,9 @@ test('flags override the file, and a data folder keeps its brokers and its id', 
   const admin = await adminOf(t, { brokers })
   assert.deepEqual([brokers.length, (await admin.describeCluster()).clusterId], [1, 'flag'])
   assert.equal((await admin.fetchTopicMetadata({ topics: ['a'] })).topics[0].partitions.length, 12)
-  await until('the number is reported', () => /keeps its number of brokers, 1. The file has 2/.test(printed.err))
-  assert.match(printed.err, /lowered to 1, the number of brokers in the data folder/)
+  await until('the lowering is reported', () =>
+    /lowered to 1, the number of brokers in the data folder/.test(printed.err),
+  )
 })
 
 test('a file with only RabbitMQ opens no Kafka port, and a port in use is named', async (t) => {

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { connectKafka } from '../../../../dist/sdk/node.js'
 import { volumeFolderOf } from '../../../../www/sdk/node/config/volume-folder.js'
+import { configsOf } from '../../options/tools.mjs'
 import { refusalOf } from '../cli/refusal.mjs'
 import { client } from '../ports/queue-tools.mjs'
 import { start } from './access-tools.mjs'
@@ -59,7 +61,40 @@ test('each project and each file has its own folder, which is never inside a bin
   assert.equal(folderOf('docker-compose.yml'), '.tabmq/compose')
   assert.equal(folderOf('compose.test.yml'), '.tabmq/compose.test')
   assert.equal(folderOf('compose.yaml', { name: '../Shop' }), '.tabmq/shop.compose')
-  assert.throws(() => folderOf('compose.yml', {}, `.:${DATA}`), /inside the folder that is mounted.*--data-dir/)
+  assert.throws(() => folderOf('compose.yml', {}, `.:${DATA}`), /inside a real broker's folder.*--data-dir/)
+})
+
+test('log.dirs of a server.properties counts too, unless it is temporary', (t) => {
+  for (const [isStored, text] of /** @type {[boolean, string][]} */ ([
+    [true, 'log.dirs=/tmp/a, /var/lib/kafka'],
+    [true, 'log.dir=data'],
+    [false, 'log.dirs=/tmp/kraft-combined-logs\nlog.dir=/data'],
+    [false, 'KAFKA_LOG_DIRS=/var/lib/kafka/data'],
+    [false, 'num.partitions=2'],
+  ])) {
+    const folder = volumeFolderOf(planned(t, { 'server.properties': text }))
+    assert.equal(folder?.endsWith(join('.tabmq', 'server')) ?? false, isStored, text)
+  }
+})
+
+test('a stored topic gets the configs of kafka-configs --alter, and not those of --create', async (t) => {
+  const project = folderWith(t, {})
+  async function configsAfter(value) {
+    const post_start = [
+      `kafka-topics --create --if-not-exists --topic a --config retention.ms=${value}`,
+      `kafka-configs --alter --topic a --add-config max.message.bytes=${value}`,
+    ].map((command) => ({ command }))
+    const k = kafka({}, { ports: ['9092'], volumes: ['v:/var/lib/kafka/data'], post_start })
+    writeFileSync(join(project, 'compose.yml'), JSON.stringify({ services: { k } }))
+    const { at, stop } = await start(t, '--config-file', project)
+    const connection = await connectKafka({ brokers: [at['Kafka PLAINTEXT']] })
+    const configs = await configsOf(connection.admin(), 'a', 2)
+    await connection.close()
+    await stop()
+    return [configs['retention.ms'], configs['max.message.bytes']]
+  }
+  assert.deepEqual(await configsAfter(100000), ['100000', '100000'])
+  assert.deepEqual(await configsAfter(200000), ['100000', '200000'])
 })
 
 test('a confirmed message survives a restart, unless the profile test or --data-dir is given', async (t) => {

@@ -32,7 +32,15 @@ import {
   withoutRunningServices,
 } from './queue-services.js'
 import { hasJournal, isJmsSeparate, readDefinitions, startQueues } from './queues.js'
-import { configFlagsOf, listenersOf, securityOf, topicsOf, warnOfFewBrokers, warnOfKeptSettings } from './settings.js'
+import {
+  alterTopics,
+  configFlagsOf,
+  listenersOf,
+  securityOf,
+  topicsOf,
+  warnOfFewBrokers,
+  warnOfKeptSettings,
+} from './settings.js'
 import { kafkaHint, printQueueUrls, queueHint, securityHint } from './hints.js'
 import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summary.js'
 import { chooseKafkaVersion, chooseRabbitmqVersion } from './versions.js'
@@ -147,7 +155,7 @@ try {
       2,
     )
   if (volumeFolder && error.name === 'TabmqClusterInUseError')
-    refuse(`another copy of this compose file uses the data folder ${volumeFolder}. ${ALTERNATIVES}`, 1)
+    refuse(`another copy with this file uses the data folder ${volumeFolder}. ${ALTERNATIVES}`, 1)
   if (error.name === 'TabmqOptionError' && error.message.startsWith('users') && !security.users)
     refuse(`--config-file: ${printable(error.message)}`, 2)
   const isOfFile = { topics: !values.topic, clusterId: !values['cluster-id'] }[String(error.option)]
@@ -239,13 +247,14 @@ async function runCluster() {
     kafkaVersion: kafkaVersion.version,
     rabbitmqVersion: rabbitmqVersion.version,
     config: configs,
-    ...{ [NAMES_IN_FILES]: plan && fileConfigs?.map(([name]) => configNamed(name)) },
-    // As in Docker, a file's setup leaves an existing topic as it is.
+    ...{ [NAMES_IN_FILES]: plan?.brokers.length ? fileConfigs?.map(([name]) => configNamed(name)) : undefined },
+    // As in Docker, a command that creates a topic leaves an existing one as it is.
     topics: [...(plan?.topics ?? []).map((spec) => ({ ...spec, [IF_MISSING]: true })), ...(values.topic ?? [])],
     clusterId: values['cluster-id'] ?? plan?.clusterId,
     dataDir,
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
+  if (dataDir && plan?.alteredTopics.length) await alterTopics(cluster, plan.alteredTopics)
   warnOfKeptSettings(cluster, configs, profile)
   warnOfFewBrokers(cluster)
   const topics = topicsOf(plan?.topics, values.topic)
@@ -364,10 +373,10 @@ async function runCluster() {
   for (const { line } of [kafkaVersion, rabbitmqVersion]) if (line) console.log(line)
   if (volumeFolder)
     console.log(
-      `the data of the file's volumes is in ${printable(volumeFolder)}; deleting that folder empties the brokers`,
+      `the data of the file's volumes or log.dirs is in ${printable(volumeFolder)}; deleting that folder empties the brokers`,
     )
   else if (!dataDir && plan?.dataVolumes.length)
-    console.log("the data is in memory, because the profile test does not use the file's volumes")
+    console.log("the data is in memory, because the profile test does not use the file's volumes or log.dirs")
   if (plan || security.users || security.tls || securityHint(openRows) || !isLoopback(host))
     console.log(tableLines(rows).join('\n'))
 

@@ -68,12 +68,13 @@ export function readPlan(flags, overrides) {
     hasTls: flags['tls-cert'] !== undefined,
   }
   const plan = orRefuse(() => planOf(files, options, warn))
-  if (storedCount && plan.described > 0 && plan.described !== storedCount && !flags.brokers)
-    warn(`the data folder keeps its number of brokers, ${storedCount}. The file has ${plan.described}`)
 
   const volumeFolder =
     'data-dir' in flags || flags.profile === 'test' ? undefined : orRefuse(() => volumeFolderOf(plan))
-  if (volumeFolder) checkFits(volumeFolder, plan, flags)
+  if (volumeFolder && 'memory-bytes' in flags)
+    refuse('--memory-bytes: the file needs a data folder. To stay in memory, add --profile test', 2)
+  const folder = flags['data-dir'] ?? volumeFolder
+  if (folder && !flags.brokers) checkBrokerCount(folder, plan)
   const isReplaced = (/** @type {string} */ name) =>
     ('data-dir' in flags || plan.dataVolumes.length > 0) && /^log\.dirs?$/.test(configNamed(name))
   const configs = plan.configs.filter(([name, value]) => !isHarmless(name, value) && !isReplaced(name))
@@ -81,16 +82,13 @@ export function readPlan(flags, overrides) {
 }
 
 /**
- * Refuses a start that the data folder of the file's volumes can't serve.
+ * Refuses a data folder that has another number of brokers than the file.
  * @param {string} folder
  * @param {Plan} plan
- * @param {{ brokers?: string, 'memory-bytes'?: string }} flags
  */
-function checkFits(folder, { described }, flags) {
-  if ('memory-bytes' in flags)
-    refuse("--memory-bytes: the file's volumes need a data folder. To stay in memory, add --profile test", 2)
+function checkBrokerCount(folder, { described }) {
   const stored = storedBrokers(folder)
-  if (stored && described > 0 && Math.min(described, BROKERS_MAX) !== stored && !flags.brokers)
+  if (stored && described > 0 && Math.min(described, BROKERS_MAX) !== stored)
     refuse(
       `--config-file: the number of brokers is ${described} in the file, but ${stored} in the data folder ${printable(folder)}. Add --brokers ${stored} to keep the data, or delete that folder to start empty`,
       2,

@@ -156,7 +156,7 @@ export const CLUSTER = {
   summary: 'Starts a Kafka-compatible cluster, with optional ports for RabbitMQ and ActiveMQ clients.',
   usage: 'npx tabmq [options]',
   details:
-    "Without `--data-dir` or a compose file's data volume, the data is kept in memory and is lost when the command stops. By default, Kafka and ActiveMQ clients need no password.",
+    'Without `--data-dir`, or a volume or `log.dirs` in `--config-file`, the data is kept in memory and is lost when the command stops. By default, Kafka and ActiveMQ clients need no password.',
   flags: {
     brokers: single(
       'N',
@@ -184,7 +184,7 @@ export const CLUSTER = {
       'Data',
       single(
         'DIR',
-        'Stores the data in this folder (default: `.tabmq/` beside a compose file that has a data volume).',
+        'Stores the data in this folder (default: `.tabmq/` beside a `--config-file` that has a data volume or `log.dirs`).',
       ),
     ),
     'memory-bytes': single('N', 'In memory, a broker refuses new records once it stores this many bytes.'),

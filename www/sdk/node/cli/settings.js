@@ -91,6 +91,16 @@ export const topicsOf = (fileTopics = [], flags = []) => [
 ]
 
 /**
+ * Sets the named configs of topics that exist.
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {TopicSpec[]} topics
+ */
+export async function alterTopics(cluster, topics) {
+  const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
+  await admin.ensureTopics({ topics }).finally(() => admin.disconnect())
+}
+
+/**
  * Warns if a replication factor exceeds the number of brokers. It is no error, because Kafka too would start, and then
  * fail its clients.
  * @param {import('../../index.js').Cluster} cluster

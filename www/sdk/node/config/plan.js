@@ -8,7 +8,7 @@ import { loadProject, within } from './compose/project.js'
 import { VARIABLE, parseConfigFile } from './config-file.js'
 import { configNamed } from './config-names.js'
 import { activemqService } from './services/activemq.js'
-import { dataVolumesOf } from './services/data-volumes.js'
+import { dataVolumesOf, logFoldersOf } from './services/data-volumes.js'
 import { kafkaVersionIn } from './services/image-versions.js'
 import { clusterIdIn, nodeIdOf, sharedConfigs } from './services/kafka.js'
 import { demandsIn, oneCluster } from './services/kafka-clusters.js'
@@ -102,12 +102,15 @@ export function planOf(files, options, warn) {
       /** The number of brokers in the compose file, of which `count` start. */
       described: kafka.length > 0 ? allBrokers.length : 0,
       count,
-      project,
-      dataVolumes: dataVolumesOf(roles),
+      project: project ?? { name: '', path: files[0].path },
+      dataVolumes: [
+        ...dataVolumesOf(roles),
+        ...allBrokers.flatMap((one) => (one.service ? [] : logFoldersOf(one.configs))),
+      ],
       brokers: listening,
       kafkaImages: brokers.flatMap(({ service }) => (service?.baseImage ? kafkaVersionIn(service.baseImage) : [])),
       configs: sharedConfigs(brokers, { ...limits, overridden }, warn),
-      topics: usableTopics(
+      ...usableTopics(
         withCommands(variableTopics, allBrokers.length > 0 ? active : []),
         { ...limits, taken: flagTopics, setup },
         warn,

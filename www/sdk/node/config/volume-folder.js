@@ -1,5 +1,6 @@
-// The data folder that takes the place of a compose file's data volumes. It is `.tabmq/NAME` beside the file, so it is
-// moved and deleted with the project. A bind-mounted folder may hold a real broker's files, and is never used.
+// The data folder that takes the place of a compose file's data volumes, or of `log.dirs` in a server.properties. It is
+// `.tabmq/NAME` beside the file, so it is moved and deleted with the project. The folders that the file names may hold
+// a real broker's files, and are never used.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, parse, resolve, sep } from 'node:path'
 import { DEFAULT_NAMES } from './compose/project-files.js'
@@ -13,7 +14,7 @@ export const ALTERNATIVES = 'Use --profile test to stay in memory, or choose ano
  * @param {import('./plan.js').Plan} plan
  */
 export function volumeFolderOf({ dataVolumes, project }) {
-  if (!project || dataVolumes.length === 0) return undefined
+  if (dataVolumes.length === 0) return undefined
   const path = resolve(project.path)
   const isPipe = !isFile(path) || /^\/(dev\/(fd\/|stdin)|proc\/)/.test(path)
   // Another file in the same place, such as compose.test.yml, describes other brokers.
@@ -21,7 +22,7 @@ export function volumeFolderOf({ dataVolumes, project }) {
   const folder = join(isPipe ? process.cwd() : dirname(path), '.tabmq', [project.name || [], fileName].flat().join('.'))
 
   const mount = dataVolumes.find(({ source }) => source && join(folder, sep).startsWith(join(source, sep)))
-  if (mount) throw unusable(`${folder} would be inside the folder that is mounted at ${mount.target}`)
+  if (mount) throw unusable(`${folder} would be inside a real broker's folder, ${mount.target}`)
   return folder
 }
 
@@ -40,4 +41,4 @@ export function prepareVolumeFolder(folder) {
 }
 
 /** @param {string} cause */
-const unusable = (cause) => new Error(`the file's volumes need a data folder, but ${cause}. ${ALTERNATIVES}`)
+const unusable = (cause) => new Error(`the file needs a data folder, but ${cause}. ${ALTERNATIVES}`)

@@ -1,5 +1,5 @@
-// Finds the volumes in which the brokers of a compose file keep their data.
-import { posix } from 'node:path'
+// Finds the volumes in which the brokers of a compose file keep their data, and the folders of a server.properties.
+import { posix, resolve } from 'node:path'
 import { elementsIn, xmlOf } from './activemq.js'
 import { byName, kafkaConfigs } from './kafka-configs.js'
 
@@ -60,6 +60,18 @@ export const dataVolumesOf = (roles) =>
         (holders.includes(mount) || usual.some((pattern) => pattern.test(posix.resolve('/', mount.target)))),
     )
   })
+
+/**
+ * The folders in which Kafka would keep the data of a server.properties. Its samples name temporary ones. A variable
+ * such as KAFKA_LOG_DIRS does not count, because it names a path in a container.
+ * @param {import('../config-file.js').Config[]} configs
+ * @returns {import('../compose/mounts.js').Mount[]}
+ */
+export function logFoldersOf(configs) {
+  const { 'log.dir': one = '', 'log.dirs': list = one } = Object.fromEntries(configs)
+  const paths = list.split(',').map((path) => path.trim())
+  return paths.flatMap((target) => (target && !target.startsWith('/tmp/') ? { target, source: resolve(target) } : []))
+}
 
 /**
  * The data paths that a service's image or settings name.

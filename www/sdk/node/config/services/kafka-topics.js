@@ -5,8 +5,9 @@ import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 /** @typedef {import('../../../index.js').TopicSpec} TopicSpec */
 /**
  * service: whose command creates it. commands: those that create and alter it. isVague: some of its settings are
- * unknown. isUndecided: its command may not run
- * @typedef {TopicSpec & { service?: string, commands?: string[][], isVague?: boolean, isUndecided?: boolean }} Topic
+ * unknown. isUndecided: its command may not run. altered: the configs that a command sets even if the topic exists
+ * @typedef {TopicSpec & { service?: string, commands?: string[][], isVague?: boolean, isUndecided?: boolean,
+ *   altered?: string[] }} Topic
  */
 
 /** The flags of `rpk topic create` that have a value. */
@@ -81,10 +82,12 @@ export function withCommands(variableTopics, services) {
 
   const topics = [...variableTopics, ...created.filter(({ commands = [] }) => !disputed.has(commands[0]))]
   const firstByName = new Map([...topics].reverse().map((spec) => [spec.topic, spec]))
-  for (const { words, name = UNKNOWN, configs } of altered) {
+  for (const { words, name = UNKNOWN, configs, isUndecided } of altered) {
     const topic = name.includes(UNKNOWN) ? undefined : firstByName.get(name)
     if (!topic || disputed.has(words)) continue
     for (const config of configs) (topic.configEntries ??= []).push(config)
+    // An undecided command may be meant only for a new topic.
+    if (!isUndecided) for (const config of configs) (topic.altered ??= []).push(config.name)
     ;(topic.commands ??= []).push(words)
   }
   return topics

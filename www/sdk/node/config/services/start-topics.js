@@ -14,7 +14,7 @@ const PARTITIONS_MAX = 10_000
  * @param {import('./kafka.js').Limits & { taken: string[], setup: import('./setup-commands.js').SetupCommands }}
  *   cluster taken: by `--topic`
  * @param {import('./kafka.js').Warn} warn
- * @returns {TopicSpec[]}
+ * @returns {{ topics: TopicSpec[], alteredTopics: TopicSpec[] }} `alteredTopics` has the configs for topics that exist
  */
 export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }, warn) {
   // In Kafka's metrics, a dot and an underscore are the same, so such names collide.
@@ -26,6 +26,8 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
   const undecided = []
   /** @type {Map<string[], import('./setup-commands.js').AppliedExtent>} */
   const applied = new Map()
+  /** @type {TopicSpec[]} */
+  const alteredTopics = []
   const usable = topics.flatMap((spec) => {
     const { topic, numPartitions = -1, replicationFactor = -1, configEntries = [], service, commands = [] } = spec
     // One command of rpk can create several topics.
@@ -59,6 +61,8 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
         return refusal ? [] : { name, value: isTooMany ? String(count) : value }
       },
     )
+    const altered = new Set(spec.altered)
+    if (altered.size > 0) alteredTopics.push({ topic, configEntries: entries.filter(({ name }) => altered.has(name)) })
     return { topic, numPartitions, replicationFactor: Math.min(replicationFactor, count), configEntries: entries }
   })
 
@@ -67,7 +71,7 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
     warn(`these topics are created, although tabmq can't tell whether their script gets there: ${undecided.join(', ')}`)
   if (lowered.length > 0)
     warn(`the replicas of these topics are lowered to ${count}, ${countIs}: ${lowered.join(', ')}`)
-  return usable
+  return { topics: usable, alteredTopics }
 }
 
 /**
