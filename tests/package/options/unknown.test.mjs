@@ -154,14 +154,19 @@ test('what a call has returned can be passed on whole', async (t) => {
 
   const [record] = payload.batch.messages
   const ofKafkajs = { ...record, batchContext: { producerId: '-1' } }
-  await kafka.producer().send({ topic, messages: [record, ofKafkajs] })
+  const ofNestJs = { ...record, topic, partition: 0 }
+  const { offset: _, ...withoutOffset } = record
+  await kafka.producer().send({ topic, messages: [record, ofKafkajs, ofNestJs, withoutOffset] })
+  await assert.rejects(kafka.producer().send({ topic, messages: [{ topic: 'other', value: 'x' }] }), {
+    option: 'topic',
+  })
   const ends = await admin.fetchTopicOffsets(topic)
   await admin.setOffsets({ groupId, topic, partitions: ends })
   const [{ partitions }] = await admin.fetchOffsets({ groupId })
   await consumer.commitOffsets([{ topic, ...ends[0] }])
   consumer.seek({ topic, ...partitions[0] })
   await admin.deleteTopicRecords({ topic, partitions })
-  assert.equal((await admin.fetchTopicOffsets(topic))[0].low, '3')
+  assert.equal((await admin.fetchTopicOffsets(topic))[0].low, '5')
 })
 
 test("only a program's own partitioner lets a message have further fields", async (t) => {

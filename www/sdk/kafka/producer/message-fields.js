@@ -2,8 +2,9 @@
 import { withOnly } from '../../base/index.js'
 
 const FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']
-/** What a record from tabmq's consumers, its outbox or kafkajs has besides. Programs send such records on. */
+/** What a record from tabmq's consumers, its outbox, kafkajs or NestJS has besides. Programs send such records on. */
 const RECORD_FIELDS = [
+  'topic',
   'offset',
   'magicByte',
   'attributes',
@@ -23,6 +24,7 @@ export function checkFields(message) {
     if (name === 'value' || name === 'key' || name === 'headers' || name === 'partition' || name === 'timestamp')
       continue
     const checked = /** @type {object} */ (message)
-    return void withOnly(checked, FIELDS, 'offset' in checked ? RECORD_FIELDS : [])
+    const isRecord = 'offset' in checked || 'magicByte' in checked
+    return void withOnly(checked, FIELDS, isRecord ? RECORD_FIELDS : [])
   }
 }
