@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { test } from 'node:test'
-import { open, sendTo } from '../../../support/node.mjs'
+import { open, sendTo, until } from '../../../support/node.mjs'
 import { configsOf, entriesOf } from '../../options/tools.mjs'
 import { scratch } from './folder-tools.mjs'
 
@@ -48,6 +48,23 @@ test('a start fails for a layout that a topic cannot get, and changes none of it
   await assert.rejects(start(['items:1:compact']), { option: 'topics', message: fewer })
   await assert.rejects(start(['items:3:2:compact']), { option: 'topics', message: /alterPartitionReassignments/ })
   assert.equal((await start(['items'], (admin) => configsOf(admin, 'items')))['cleanup.policy'], 'delete')
+})
+
+test('a partition that is being moved counts with its new replicas', async (t) => {
+  const cluster = await open(t, { brokers: 3, profile: 'test', config: {}, topics: ['items:1:1'] })
+  const admin = cluster.kafka().admin()
+  const [[from]] = await replicasOf(admin)
+  const to = (from % 3) + 1
+  await cluster.stop(to)
+  const partitionAssignment = [{ partition: 0, replicas: [to] }]
+  await admin.alterPartitionReassignments({ topics: [{ topic: 'items', partitionAssignment }] })
+  await until('the move has begun', async () => (await replicasOf(admin))[0].length === 2)
+
+  await admin.ensureTopics({ topics: [{ topic: 'items', replicationFactor: 1 }] })
+  await admin.ensureTopics({ topics: [{ topic: 'items', replicaAssignment: partitionAssignment }] })
+  await assert.rejects(admin.ensureTopics({ topics: [{ topic: 'items', replicationFactor: 3 }] }), {
+    option: 'replicationFactor',
+  })
 })
 
 test('a longer replicaAssignment adds its partitions', async (t) => {

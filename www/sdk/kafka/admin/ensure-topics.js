@@ -12,7 +12,7 @@ const PAUSE_MS = 10
 /**
  * @typedef {import('../../index.js').TopicSpec} TopicSpec
  * @typedef {Pick<import('../../index.js').Admin, 'createTopics' | 'listTopics' | 'fetchTopicMetadata' |
- *   'createPartitions' | 'alterConfigs'>} Admin
+ *   'createPartitions' | 'alterConfigs' | 'listPartitionReassignments'>} Admin
  */
 
 /**
@@ -67,10 +67,22 @@ async function create(admin, topics, signal) {
 async function topicsToGrow(admin, topics) {
   const existing = (await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) })).topics
   const partitionsOf = new Map(existing.map(({ name, partitions }) => [name, partitions]))
-  return topics.flatMap((spec) => {
-    const partitions = partitionsOf.get(spec.topic) ?? []
-    checkReplicas(spec, partitions)
-    return growthOf(spec, partitions.length)
+  for (const spec of topics)
+    if (misplacedOf(spec, partitionsOf.get(spec.topic) ?? [])) checkReplicas(spec, await afterMoves(admin, spec.topic))
+  return topics.flatMap((spec) => growthOf(spec, partitionsOf.get(spec.topic)?.length ?? 0))
+}
+
+/**
+ * A topic's partitions as they are after its reassignments. While one moves, it has both its old and its new replicas.
+ * @param {Admin} admin
+ * @param {string} topic
+ */
+async function afterMoves(admin, topic) {
+  const moves = (await admin.listPartitionReassignments()).topics.find(({ name }) => name === topic)?.partitions
+  const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [topic] })).topics
+  return partitions.map((one) => {
+    const leaving = moves?.find(({ partition }) => partition === one.partitionId)?.removingReplicas
+    return { ...one, replicas: one.replicas.filter((id) => !leaving?.includes(id)) }
   })
 }
 
@@ -106,15 +118,25 @@ function growthOf({ topic, numPartitions, replicaAssignment }, partitions) {
 }
 
 /**
+ * The first partition that has other replicas than the spec names.
  * @param {TopicSpec} spec
  * @param {import('../../index.js').PartitionMetadata[]} partitions
  */
-function checkReplicas({ topic, replicationFactor = -1, replicaAssignment }, partitions) {
-  const different = partitions.find(({ partitionId, replicas }) => {
+function misplacedOf({ replicationFactor = -1, replicaAssignment }, partitions) {
+  return partitions.find(({ partitionId, replicas }) => {
     const wanted = replicaAssignment?.find(({ partition }) => partition === partitionId)?.replicas
     if (wanted) return String(wanted) !== String(replicas)
     return replicationFactor !== -1 && replicas.length !== replicationFactor
   })
+}
+
+/**
+ * @param {TopicSpec} spec
+ * @param {import('../../index.js').PartitionMetadata[]} partitions
+ */
+function checkReplicas(spec, partitions) {
+  const { topic, replicaAssignment } = spec
+  const different = misplacedOf(spec, partitions)
   if (!different) return
   throw new TabmqOptionError(
     replicaAssignment?.length ? 'replicaAssignment' : 'replicationFactor',
