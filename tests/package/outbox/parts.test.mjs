@@ -49,16 +49,20 @@ test('the results of libraries, other realms and plain functions are understood'
   const xhr = { status: 429, statusText: '', getResponseHeader: (name) => (name === 'retry-after' ? '7' : null) }
   const [ok, busy, bad] = [200, 503, 400].map((status) => new Response(null, { status }))
   const cycle = []
-  cycle.push(cycle)
+  cycle.push(cycle, { cycle })
+  const endless = () => Object.defineProperty({}, 'next', { get: endless, enumerable: true })
+  const deep = Array.from({ length: 20_000 }).reduce((inner) => ({ inner }), busy)
   /** @type {Record<string, unknown[]>} */
   const results = {
     unknown: [
       ...[undefined, null, 0, 200, '', 'OK', {}, [], { status: 0 }, { status: 200 }, { status: 'rejected' }, cycle],
       ...[{ message: 'Internal Server Error' }, { data: { saved: 3 } }, [{ id: 7 }], [ok, undefined]],
       Promise.allSettled([undefined]),
+      ...[{ photo: ok, thumbnail: undefined }, { result: { request: { url: '/' }, status: 404 } }, endless()],
+      ...[{ error: 0 }, { imported: 9, errors: ['line 3'] }, { data: {}, errors: [] }],
     ],
     delivered: [
-      ...[true, { ok: true }, { status: 1, ok: true }, { data: null, error: null }, { photo: ok, thumbnail: ok }],
+      ...[true, { ok: true }, { status: 1, ok: true }, { data: null, error: null }, { response: ok, saved: 3 }],
       { data: [], error: null, status: 201, statusText: 'Created' },
       axios('https://shop.example/api/ingest?v=2'),
       axios('https://shop.example/api/', ''),
@@ -75,6 +79,10 @@ test('the results of libraries, other realms and plain functions are understood'
       ...[new DOMException('aborted', 'AbortError'), { error: new Error('offline') }, Response.error()],
       ...[{ data: null, error: { message: 'JWT expired' } }, { error: 'Unauthorized' }, [{ data: null, error: {} }]],
       ...[{ photo: ok, thumbnail: busy }, { parts: [ok, busy] }, { failure: new Error('no') }, [busy, undefined]],
+      ...[{ response: ok, thumbnail: busy }, { upload: { error: new Error('no') } }, { parts: new Set([busy]) }, deep],
+      { parts: await Promise.allSettled([ok, busy]) },
+      { photo: axios('https://shop.example/login') },
+      { data: null, errors: [{ message: 'Unauthorized' }] },
       { type: 'opaque', status: 0, ok: false },
       { title: 'Service Unavailable', status: 503 },
       { data: undefined, response: busy },

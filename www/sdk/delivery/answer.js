@@ -2,6 +2,7 @@
 // throws. In doubt, they count as not accepted: the server can recognize a duplicate by its id, but deleted work is
 // lost. docs/browser/outbox.md has the rules.
 import { RejectError, isRejection, messageOf, tagOf } from '../base/index.js'
+import { isError, isList, isObject, nestedOutcomes } from './nested.js'
 import { BEGINNING, HttpResponse } from './response.js'
 import { waitOf } from './retry-after.js'
 
@@ -39,13 +40,13 @@ const SHORT_BYTES = 32
  * Calls the program's function, and judges its result. Never rejects.
  * @param {() => unknown} run
  * @param {Policy} policy
- * @param {Set<unknown>} [seenLists] a list may contain itself
+ * @param {Set<unknown>} [seen] the lists and nested values so far, because a result may contain itself
  * @returns {Promise<Verdict>}
  */
-export async function judge(run, policy, seenLists) {
+export async function judge(run, policy, seen) {
   try {
     const result = await run()
-    return isObject(result) ? await judgeObject(result, policy, seenLists) : judgePrimitive(result, policy)
+    return isObject(result) ? await judgeObject(result, policy, seen) : judgePrimitive(result, policy)
   } catch (error) {
     return failureOfThrown(error)
   }
@@ -64,47 +65,49 @@ function judgePrimitive(result, { name, failsOnFalse }) {
 /**
  * @param {Record<string, unknown>} result
  * @param {Policy} policy
- * @param {Set<unknown>} seenLists
+ * @param {Set<unknown>} seen
  * @returns {Promise<Verdict>}
  */
-async function judgeObject(result, policy, seenLists = new Set()) {
+async function judgeObject(result, policy, seen = new Set()) {
   if (isError(result)) return failureOfThrown(result)
-  if (seenLists.has(result)) return 'unknown'
-  if (Array.isArray(result) || result instanceof Set || result instanceof Map)
-    return judgeAll([...result.values()], policy, seenLists.add(result))
+  if (isList(result)) return seen.has(result) ? 'unknown' : judgeAll([...result.values()], policy, seen.add(result))
 
   const response = HttpResponse.of(result)
   if (response) {
+    seen.add(result.response)
     response.release()
     const failure = await failureOfResponse(response, policy)
     if (failure) return failure
   }
 
-  const { status, ok, error } = result
+  const { status, ok, error, errors } = result
   // A result of Promise.allSettled.
   if (status === 'rejected' && 'reason' in result) return failureOfThrown(result.reason)
-  if (status === 'fulfilled') return judge(() => result.value, policy, seenLists)
+  if (status === 'fulfilled') return judge(() => result.value, policy, seen)
   // Many libraries resolve with `{ data, error }` instead of throwing.
   if (error && typeof error !== 'function') return failureOfThrown(error)
+  // GraphQL's form of the same.
+  if ('data' in result && Array.isArray(errors) && errors.length > 0) return failureOfThrown(errors[0])
   if (ok === false) return { error: new Error(`${policy.name} resolved with ok: false`) }
-  if (response) return 'accepted'
 
-  // An object may name the results of several requests. Its other fields are the program's own data.
-  const fields = tagOf(result) === 'Object' ? Object.values(result).flat() : []
-  const named = fields.filter((field) => isObject(field) && (isError(field) || HttpResponse.ofClient(field)))
-  if (named.length > 0) return judgeAll(named, policy, seenLists)
-  return ok === true || (error === null && 'data' in result) ? 'accepted' : 'unknown'
+  // What is nested can show a failure, but no acceptance: a field beside it may stand for a request that has failed.
+  const nested = tagOf(result) === 'Object' && !HttpResponse.ofClient(result) ? nestedOutcomes(result, seen) : []
+  const verdict = nested.length > 0 ? await judgeAll(nested, policy, seen) : 'unknown'
+  if (typeof verdict !== 'string') return verdict
+  return response || ok === true || (error === null && 'data' in result) ? 'accepted' : 'unknown'
 }
 
 /**
  * Judges the results of several requests, which may still be promises. The worst one decides.
  * @param {unknown[]} results
  * @param {Policy} policy
- * @param {Set<unknown>} seenLists
+ * @param {Set<unknown>} seen
  * @returns {Promise<Verdict>}
  */
-async function judgeAll(results, policy, seenLists) {
-  const verdicts = await Promise.all(results.map((one) => judge(() => one, policy, seenLists)))
+async function judgeAll(results, policy, seen) {
+  const ofObjects = await Promise.all(results.filter(isObject).map((one) => judge(() => one, policy, seen)))
+  // A long list of numbers must not cost a promise each.
+  const verdicts = ofObjects.concat(results.filter((one) => !isObject(one)).map((one) => judgePrimitive(one, policy)))
   const failures = verdicts.filter((verdict) => typeof verdict !== 'string')
   if (failures.length > 0) return failures.reduce((worst, one) => (weight(one) > weight(worst) ? one : worst))
   return verdicts.length > 0 && !verdicts.includes('unknown') ? 'accepted' : 'unknown'
@@ -182,16 +185,3 @@ const waitIn = (response) => waitOf(response.header('retry-after'), response.hea
 
 /** @param {HttpResponse} response */
 const describeStatus = ({ status, statusText }) => `The server answered ${status} ${statusText}`.trim()
-
-/**
- * @param {unknown} value
- * @returns {value is Record<string, unknown>}
- */
-const isObject = (value) => typeof value === 'object' && value !== null
-
-/**
- * True for an error, also for one from another realm.
- * @param {unknown} value
- * @returns {value is Error}
- */
-const isError = (value) => value instanceof Error || ['Error', 'DOMException'].includes(tagOf(value))
