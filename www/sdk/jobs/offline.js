@@ -14,18 +14,38 @@ const NOTICE_MS = 300
 /** So that many failures don't hold up a worker, it waits for that report at most this often, in ms. */
 const NOTICE_EVERY_MS = 1500
 
-/**
- * True if a job's handler should not run yet.
- * @param {unknown} offlineAt when its last attempt has failed offline, in ms since the Unix epoch
- */
-export const awaitsNetwork = (offlineAt) => isOffline() && Math.abs(Date.now() - Number(offlineAt)) < PROBE_MS
-
 /** The waits of one worker. */
 export class OfflineWaits {
+  /**
+   * When each job has last failed offline, in ms since the Unix epoch, by its `added`. Another worker finds that out
+   * by running the job once.
+   * @type {Map<number, number>}
+   */
+  #failedAt = new Map()
+
   #nextTurn = -Infinity
   #noticeAt = -Infinity
   /** @type {Promise<unknown> | undefined} */
   #notice
+
+  /** @param {number} added identifies a job that has just failed offline */
+  failed(added) {
+    this.#failedAt.set(added, Date.now())
+  }
+
+  /**
+   * True if a job's handler should not run yet.
+   * @param {number} added
+   */
+  awaitsNetwork(added) {
+    return isOffline() && Math.abs(Date.now() - (this.#failedAt.get(added) ?? NaN)) < PROBE_MS
+  }
+
+  /** Forgets the jobs and their turns. */
+  clear() {
+    this.#failedAt.clear()
+    this.#nextTurn = -Infinity
+  }
 
   /**
    * The delay of a job that waits for the network, in ms.

@@ -9,7 +9,7 @@ import { FailureLog } from './failure-log.js'
 import { attemptsIn, failureNote, isFinal, outcomeOf } from './failure.js'
 import { Files } from './files.js'
 import { fieldsOf } from './frames.js'
-import { OfflineWaits, awaitsNetwork } from './offline.js'
+import { OfflineWaits } from './offline.js'
 import { checked, storedOptions } from './options.js'
 import { PageState } from './page-state.js'
 import { encodeResult } from './result.js'
@@ -95,7 +95,10 @@ export class JobWorker {
     })
     this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
     this.#page = new PageState(link.storedAs, () => this.#setLimit())
-    this.#network = new Network(() => this.#setLimit())
+    this.#network = new Network(() => {
+      this.#offlineWaits.clear()
+      this.#setLimit()
+    })
     const unwatchResets = link.onReset?.(() => this.#onReset())
 
     const close = () => this.close()
@@ -286,7 +289,7 @@ export class JobWorker {
    */
   async #postpone({ id, failure }, attempt) {
     const { hasPaused, ...note } = fieldsOf(failure)
-    if (!hasPaused && !awaitsNetwork(note.offlineAt)) return false
+    if (!hasPaused && !this.#offlineWaits.awaitsNetwork(attempt.added)) return false
     attempt.isOver = true
     const delay = hasPaused ? 0 : this.#offlineWaits.delayFor(attempt.bytes)
     const reply = await this.#tryCall({ op: 'fail', id, tag: attempt.tag, delay, note: JSON.stringify(note) })
@@ -392,7 +395,7 @@ export class JobWorker {
     if (attempt.isLost || attempt.isCancelled) return this.#release(attempt, 0)
 
     let delay
-    /** @type {ReturnType<typeof failureNote> & { hasPaused?: boolean, offlineAt?: number }} */
+    /** @type {ReturnType<typeof failureNote> & { hasPaused?: boolean }} */
     let note = failureNote(failure, attempts)
     if (hasPaused) {
       delay = 0
@@ -401,7 +404,8 @@ export class JobWorker {
     else if (mayRetry && attempt.wasOffline()) {
       // Even a response is no proof of a network, because a service worker may have made it.
       delay = Math.max(isOffline() ? this.#offlineWaits.delayFor(attempt.bytes) : 0, waitMs)
-      note = { ...note, attempts: attempts - 1, offlineAt: Date.now() }
+      note = { ...note, attempts: attempts - 1 }
+      if (isOffline()) this.#offlineWaits.failed(attempt.added)
     } else if (mayRetry && attempts < options.attempts)
       delay = Math.max(Math.min(options.backoff * 2 ** Math.min(attempts - 1, 32), DAY_MS), waitMs)
 
