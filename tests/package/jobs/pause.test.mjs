@@ -202,6 +202,26 @@ test('a handler that never ends gives up its place after any abort', { timeout: 
   assert.equal(warn.mock.calls.filter((call) => /no longer waits for a handler/.test(call.arguments[0])).length, 4)
 })
 
+test("a handler from before a reset does not finish the next test's job of the same id", async (t) => {
+  const cluster = await open(t, { brokers: 1 })
+  const jobs = await openJobs(cluster, 'late')
+  for (const keepDefinitions of [false, true]) {
+    const finishes = []
+    const worker = jobs.work(() => new Promise((resolve) => finishes.push(resolve)))
+    await jobs.add(1, { id: 'a' })
+    await until('the job runs', () => finishes.length === 1)
+    await cluster.reset({ keepDefinitions })
+    await jobs.add(2, { id: 'a' })
+    await until('the next job runs', () => finishes.length === 2)
+    finishes[0]()
+    await jobs.counts()
+    finishes[1](new RejectError('no'))
+    await worker.close()
+    assert.deepEqual(await jobs.counts(), { ...NONE, failed: 1 })
+    await jobs.clear()
+  }
+})
+
 test("a reset and the cluster's close don't wait for a handler that never ends", { timeout: 60_000 }, async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
   const cluster = await open(t, { brokers: 1 })
