@@ -1,12 +1,19 @@
 // The first examples of the quick start, jobs and the outbox lose nothing, as they are written. Each runs as an app in
 // Chromium, whose server fails in ordinary ways. The browser goes offline, is closed, and reopens after a month.
+// The first example for tests has no such server and stores nothing, so it runs in Node, on a network that fails.
 //
 //   TABMQ_EXAMPLE_SEEDS=FIRST,COUNT   runs these seeds
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
-import { openChromium, temporaryProfile, until } from '../../support/browser.mjs'
+import { promisify } from 'node:util'
+import { defer, fromRoot, openChromium, temporaryProfile, until } from '../../support/browser.mjs'
 import { seeded } from '../../support/seeded.mjs'
 import { openAfterSleep } from '../../support/sleep.mjs'
+import { LATE_TIER_UP } from '../../support/v8-flags.mjs'
 import { samplesOf } from '../pages.mjs'
 import { FAULTS, startServer } from './unreliable-server.mjs'
 
@@ -198,4 +205,21 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
     assert.deepEqual(byKey([...received.values()]), byKey(orders))
 
     for (const { faults } of [album, ingest]) assert.deepEqual([...faults].sort(), Object.keys(FAULTS).sort())
+  })
+
+for (let seed = FIRST; seed < FIRST + COUNT; seed++)
+  test(`the first test waits for its app on a slow network that loses a response, with seed ${seed}`, async (t) => {
+    const cwd = await mkdtemp(join(tmpdir(), 'tabmq-sample-'))
+    defer(t, () => rm(cwd, { recursive: true }))
+    await mkdir(join(cwd, 'node_modules'))
+    await symlink(fromRoot('dist/sdk'), join(cwd, 'node_modules/tabmq'))
+    await symlink(fromRoot('node_modules/kafkajs'), join(cwd, 'node_modules/kafkajs'))
+    await writeFile(join(cwd, 'orders.test.mjs'), samplesOf('docs/node/tests.md')[0])
+
+    const args = [LATE_TIER_UP, '--import', import.meta.resolve('./unreliable-network.mjs'), 'orders.test.mjs']
+    // With NODE_TEST_CONTEXT, the example would report to this file's runner.
+    const env = { ...process.env, NODE_TEST_CONTEXT: undefined, FORCE_COLOR: '0', TABMQ_EXAMPLE_SEED: `${seed}` }
+    const running = promisify(execFile)(process.execPath, args, { cwd, env, timeout: 120_000 })
+    const { stdout } = await running.catch((error) => error)
+    assert.match(stdout, /^a response is lost$.*\bpass 1$/ms)
   })
