@@ -11,6 +11,7 @@ import {
   kafkaSeriesOf,
   rabbitmqSeriesOf,
 } from '../base/index.js'
+import { NO_EXPIRY } from './broker-config.js'
 
 /** @typedef {import('../index.js').ClusterSettings} Settings */
 /**
@@ -80,10 +81,12 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
   const fromCurrentFiles = namesInFiles.flatMap((name) =>
     typeof config[name] === 'string' ? [[name, config[name]]] : [],
   )
+  // A folder that has run without files has kept everything, which Kafka's defaults would delete at once.
+  const earlierDefaults = fromFiles ? {} : NO_EXPIRY
   return {
     stored: settings && {
       ...settings,
-      config: Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry))),
+      config: { ...earlierDefaults, ...Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry))) },
     },
     fromFiles: Object.fromEntries(fromCurrentFiles),
   }
