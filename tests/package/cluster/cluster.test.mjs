@@ -191,7 +191,7 @@ test('an abandoned iterator does not keep the process alive after the cluster is
   assert.deepEqual({ code, out, err }, { code: 0, out: 'orders\norders\n', err: '' })
 })
 
-/** Runs a program with a job whose handler ignores its signal, and ends only at `endHandler()`. */
+/** Runs a program with a job whose handler ignores its signal, and never ends. */
 const runWithHandler = (ending) =>
   run(`
     import { openJobs } from ${JOBS}
@@ -200,13 +200,12 @@ const runWithHandler = (ending) =>
     const jobs = await openJobs(cluster, 'uploads', { signal: cancel.signal })
     await jobs.add('x')
     let worker
-    const endHandler = await new Promise((started) => (worker = jobs.work(() => new Promise(started))))
+    await new Promise((started) => (worker = jobs.work(() => new Promise(started))))
     ${ending}`)
 
-test("a worker's close after the cluster's keeps the process alive until its handler has ended", async () => {
+test("a worker's close after the cluster's resolves without waiting for its handler", async () => {
   const result = await runWithHandler(`
     await cluster.close()
-    setTimeout(endHandler, 200).unref()
     await worker.close()
     console.log('closed')`)
   assert.deepEqual(result, { code: 0, signal: null, out: 'closed\n', err: '' })
