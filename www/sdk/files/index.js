@@ -3,7 +3,7 @@ export { KEPT_FOREVER, OUTLASTED, SALVAGED, UnpackedSnapshot, WRITE } from './co
 export { exportTopic } from './export.js'
 export { JobTokens, saveJobFiles } from './job-files.js'
 export { describeHoles } from './holes.js'
-export { DEFAULT_RETENTIONS, brokerConfigs, defaultRetention } from './inherited-configs.js'
+export { brokerConfigs, defaultRetention, isCoveredDefault } from './inherited-configs.js'
 export { checkManifestSize, folderOf, manifestIn, parseManifest, written } from './manifest.js'
 export { restore } from './restore.js'
 export { REPLACING_CLIENTS, withoutMembers } from './running-app.js'

@@ -3,7 +3,7 @@ import { ConfigResourceTypes, ConfigSource, DAY_MS } from '../base/index.js'
 
 const RETENTION = 'retention.ms'
 /** The `retention.ms` that nobody has chosen: Kafka's default, and that of a stored cluster. */
-export const DEFAULT_RETENTIONS = [String(7 * DAY_MS), '-1']
+const DEFAULT_RETENTIONS = [String(7 * DAY_MS), '-1']
 /** The broker configs that set the default of `retention.ms`, strongest first. */
 const UNITS_MS = { 'log.retention.ms': 1, 'log.retention.minutes': 60_000, 'log.retention.hours': 3_600_000 }
 
@@ -52,6 +52,17 @@ export async function defaultRetention(admin) {
 }
 
 /**
+ * True if an inherited retention is a default, and the new brokers keep records at least as long. Set on the topic, it
+ * would pass for the user's choice, and override theirs.
+ * @param {string} retention
+ * @param {string} ofBrokers their `defaultRetention`
+ */
+export function isCoveredDefault(retention, ofBrokers) {
+  const lengthOf = (/** @type {string} */ ms) => (ms === '-1' ? Infinity : Number(ms))
+  return DEFAULT_RETENTIONS.includes(retention) && lengthOf(ofBrokers) >= lengthOf(retention)
+}
+
+/**
  * The configs of a restored topic. An inherited retention is left out if it would empty the topic at once, because an
  * old snapshot would otherwise be of no use.
  * @param {import('./manifest.js').TopicEntry & { facts: import('./topic-files.js').Facts }} topic
@@ -64,10 +75,9 @@ export function configsToRestore({ configs, inherited = {}, facts }, ofBrokers) 
   const nonEmpty = facts.partitions.filter(({ records }) => records > 0)
   const newest = nonEmpty.reduce((latest, { newest }) => Math.max(latest, newest), -1)
   const deletes = all['cleanup.policy']?.includes('delete') ?? true
-  const empties = deletes && newest >= 0 && newest + Number(retention) < Date.now()
+  const inEffect = isCoveredDefault(retention, ofBrokers) ? ofBrokers : retention
+  const empties = deletes && newest >= 0 && newest + Number(inEffect) < Date.now()
 
   const wanted = empties ? '-1' : retention
-  // A default is not set on the topic if the brokers keep as much, because it would then pass for the user's choice.
-  const isCovered = DEFAULT_RETENTIONS.includes(wanted) && (ofBrokers === wanted || ofBrokers === '-1')
-  return isCovered ? all : { [RETENTION]: wanted, ...all }
+  return isCoveredDefault(wanted, ofBrokers) ? all : { [RETENTION]: wanted, ...all }
 }

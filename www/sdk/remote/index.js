@@ -1,6 +1,6 @@
 // Kafka clusters that tabmq does not run, and the mirror between two clusters.
 export { RecordCopier, retentionOf } from './copier/index.js'
-export { isKeepingCluster, mirror } from './mirror.js'
+export { mirror, ownDefaultRetention } from './mirror.js'
 export { connectKafka } from './remote-kafka.js'
 export {
   ESSENTIAL,

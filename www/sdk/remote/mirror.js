@@ -44,7 +44,7 @@ export async function mirror(given) {
       [clusters.source, clusters.target].map((kafka) => clusterId(kafka, signal)),
     )
     if (sourceId === targetId) throw new TabmqOptionError('to', 'must be another cluster')
-    const targetKeeps = await isKeepingCluster(to, clusters.target, signal)
+    const targetRetention = await ownDefaultRetention(to, clusters.target, signal)
 
     // The first failure ends the copies of all topics.
     const ending = closingForMany()
@@ -56,7 +56,7 @@ export async function mirror(given) {
           ...clusters,
           topic,
           id: `mirror.${sourceId}.${topic}`,
-          targetKeeps,
+          targetRetention,
           follow,
           onProgress,
           signal: ending.signal,
@@ -87,16 +87,16 @@ function kafkaOf(end, option) {
 }
 
 /**
- * True for a cluster of tabmq that keeps old records by default. Other clusters are not asked, because reading their
+ * The default retention of a cluster that this program runs. Other clusters are not asked, because reading their
  * brokers' configs needs a permission.
  * @param {Partial<import('../index.js').Cluster>} end as the user has given it
  * @param {Kafka} kafka its clients
  * @param {AbortSignal | undefined} signal
  */
-export async function isKeepingCluster(end, kafka, signal) {
-  if (typeof end.kafka !== 'function') return false
+export async function ownDefaultRetention(end, kafka, signal) {
+  if (typeof end.kafka !== 'function') return undefined
   const admin = kafka.admin({ signal })
-  return (await defaultRetention(admin).finally(() => admin.disconnect().catch(() => {}))) === '-1'
+  return defaultRetention(admin).finally(() => admin.disconnect().catch(() => {}))
 }
 
 /**

@@ -1,7 +1,7 @@
 // The copy of a topic gets the configs that are in effect in the source, so that neither cluster's defaults decide what
 // happens to the records.
 import { ConfigResourceTypes, ConfigSource, KafkaJSNonRetriableError } from '../base/index.js'
-import { DEFAULT_RETENTIONS } from '../files/index.js'
+import { isCoveredDefault } from '../files/index.js'
 import { REFUSALS, acceptedForm, topicSpecOf } from './topic-policy.js'
 
 /** If one of these configs differed, the copy would lose records or timestamps that the source keeps. */
@@ -51,7 +51,7 @@ const NAMES_MAX = 10
  * @property {Admin} target
  * @property {string} topic
  * @property {number} numPartitions
- * @property {boolean} targetKeeps the target is a cluster of tabmq that keeps old records by default
+ * @property {string | undefined} targetRetention the default of the target's brokers, if it is known
  * @property {import('../kafka/common/logger.js').Logger} log
  */
 
@@ -79,15 +79,15 @@ export async function effectiveConfigs(admin, name) {
 }
 
 /**
- * Leaves out a retention that nobody has chosen, for a target that keeps old records by default.
+ * Leaves out a retention that nobody has chosen, if the target keeps records as long by default.
  * @param {EffectiveConfigs} configs
+ * @param {string | undefined} targetRetention
  * @returns {EffectiveConfigs}
  */
-export function withoutDefaultRetention(configs) {
+export function withoutDefaultRetention(configs, targetRetention) {
   const { 'retention.ms': retention, ...copied } = configs.copied
-  return DEFAULT_RETENTIONS.includes(retention) && !configs.set.includes('retention.ms')
-    ? { ...configs, copied }
-    : configs
+  if (targetRetention === undefined || configs.set.includes('retention.ms')) return configs
+  return isCoveredDefault(retention, targetRetention) ? { ...configs, copied } : configs
 }
 
 /**
@@ -115,9 +115,8 @@ export function unlimitedDefaultWarning(topics) {
  * @param {Copy} copy
  */
 export async function createCopy(copy) {
-  const { source, target, topic, numPartitions, targetKeeps, log } = copy
-  const effective = await effectiveConfigs(source, topic)
-  const ofSource = targetKeeps ? withoutDefaultRetention(effective) : effective
+  const { source, target, topic, numPartitions, targetRetention, log } = copy
+  const ofSource = withoutDefaultRetention(await effectiveConfigs(source, topic), targetRetention)
   const configs = { ...ofSource.copied, ...FOR_OLD_RECORDS }
   const wanted = { topic, numPartitions, replicationFactor: -1, configs }
 

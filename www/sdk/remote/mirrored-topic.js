@@ -51,7 +51,7 @@ const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
  * @property {Kafka} target
  * @property {string} topic
  * @property {string} id the transactional id
- * @property {boolean} targetKeeps see mirrored-configs.js
+ * @property {string | undefined} targetRetention the default of the target's brokers, if it is known
  * @property {boolean} follow
  * @property {((progress: { topic: string, records: number, left: number }) => void) | undefined} onProgress
  * @property {AbortSignal} signal
@@ -139,7 +139,7 @@ export class MirroredTopic {
       target: this.#target,
       topic,
       numPartitions: partitions,
-      targetKeeps: this.#options.targetKeeps,
+      targetRetention: this.#options.targetRetention,
       log: this.#log,
     })
     // A broker may still have a deleted topic of this name, with its records and the group's offsets.

@@ -138,6 +138,18 @@ test('copies between a stored cluster and one with the defaults of Kafka', async
     }
   })
 
+  await t.test("Kafka's default does not override a longer retention of the target's brokers", async (t) => {
+    const longer = await stored(t, { 'log.retention.hours': 30 * 24 })
+    await memory.send('orders', 'new')
+    const ends = { from: memory.cluster, to: longer.cluster, topics: ['orders'] }
+    const restore = async () => longer.cluster.restore(await memory.cluster.snapshot())
+    for (const copy of [restore, () => mirror(ends), () => migrate(ends)]) {
+      await copy()
+      assert.equal(await retentionOf(longer), String(30 * DAY_MS))
+      await longer.cluster.reset()
+    }
+  })
+
   await t.test('the plan names the unlimited retention and the offsets that can expire', async () => {
     await folder.create('chosen', { 'retention.ms': -1 })
     await sendOldAndNew(folder)

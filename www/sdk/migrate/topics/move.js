@@ -50,7 +50,7 @@ const OTHER_SCHEMAS =
  * @property {import('./target.js').TargetTopics} target
  * @property {RecordCopier} copier
  * @property {import('../../kafka/batches.js').BatchReader} reader the reader of the source
- * @property {boolean} targetKeeps the target is a cluster of tabmq that keeps old records by default
+ * @property {string | undefined} targetRetention the default of the target's brokers, if it is known
  * @property {boolean} canReadProgress
  * @property {boolean} allowLoss
  * @property {AbortSignal} signal
@@ -130,7 +130,7 @@ export class TopicMove {
    * @param {Admins} admins
    */
   async plan(admins) {
-    const { source, target } = this.#context
+    const { source, target, targetRetention } = this.#context
     const topic = this.name
     const findings = this.#findings
 
@@ -145,7 +145,7 @@ export class TopicMove {
     if (unreadable.length > 0) return findings
 
     const effective = withoutDefaultSegments(await effectiveConfigs(admins.source, topic))
-    this.#sourceConfigs = this.#context.targetKeeps ? withoutDefaultRetention(effective) : effective
+    this.#sourceConfigs = withoutDefaultRetention(effective, targetRetention)
     await this.#readSource(admins)
     const exists = !(await this.#planCreation(admins, access.allows('Describe')))
 
@@ -164,7 +164,7 @@ export class TopicMove {
       this.#loss(
         `the source has deleted records that the target still has, ${deleted}. Delete these or the whole topic there`,
       )
-    const final = this.#configs?.final ?? this.#sourceConfigs.copied
+    const final = this.#configs?.final ?? { 'retention.ms': targetRetention ?? '-1', ...this.#sourceConfigs.copied }
     if (this.left > 0 && (await this.#records.oldest()) < Date.now() - retentionOf(final, 'retention.ms'))
       findings.warnings.push(
         `Topic '${topic}' has records that are older than its retention.ms, so the target will soon delete them. ` +

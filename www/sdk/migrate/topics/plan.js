@@ -2,7 +2,7 @@
 import { JOURNAL_TOPIC, TabmqOptionError } from '../../base/index.js'
 import { BatchReader } from '../../kafka/index.js'
 import { RESTORE_TOPIC } from '../../files/index.js'
-import { RecordCopier, isKeepingCluster, unlimitedDefaultWarning } from '../../remote/index.js'
+import { RecordCopier, ownDefaultRetention, unlimitedDefaultWarning } from '../../remote/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
 import { joined, noFindings } from '../findings.js'
 import { missingOn } from '../permissions.js'
@@ -53,7 +53,7 @@ export async function selectTopics(source, wanted, signal) {
 export async function planTopics(context, names, hasJournal) {
   const { source, target: kafka, options, signal, log, needsAnotherRun } = context
   const target = await TargetTopics.open(kafka, options.replicationFactor, signal)
-  const targetKeeps = await isKeepingCluster(options.kafkaTarget ?? {}, kafka, signal)
+  const targetRetention = await ownDefaultRetention(options.kafkaTarget ?? {}, kafka, signal)
   const watched = await watchTopics(source, names, signal)
   const copier = new RecordCopier({ source: source.kafka, target: kafka, sourceId: source.id, signal, log })
   const reader = new BatchReader(source.kafka)
@@ -72,7 +72,7 @@ export async function planTopics(context, names, hasJournal) {
       target,
       copier,
       reader,
-      targetKeeps,
+      targetRetention,
       canReadProgress,
       allowLoss: options.allowLoss,
       signal,
