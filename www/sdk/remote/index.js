@@ -4,8 +4,8 @@ export { mirror, ownDefaultRetention } from './mirror.js'
 export { connectKafka } from './remote-kafka.js'
 export {
   ESSENTIAL,
-  copiesUnlimitedDefault,
   effectiveConfigs,
+  hasUnlimitedDefault,
   unlimitedDefaultWarning,
   withoutDefaultRetention,
 } from './mirrored-configs.js'

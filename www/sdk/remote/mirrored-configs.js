@@ -91,14 +91,13 @@ export function withoutDefaultRetention(configs, targetRetention) {
 }
 
 /**
- * True if the copy gets an unlimited retention that nobody has set for the topic, as in a stored cluster.
+ * True if a topic has an unlimited retention that nobody has set for it, as in a stored cluster.
  * @param {EffectiveConfigs} configs
  */
-export const copiesUnlimitedDefault = ({ copied, set }) =>
-  copied['retention.ms'] === '-1' && !set.includes('retention.ms')
+export const hasUnlimitedDefault = ({ all, set }) => all['retention.ms'] === '-1' && !set.includes('retention.ms')
 
 /**
- * The warning for the topics of which `copiesUnlimitedDefault` is true.
+ * The warning for the topics whose copy gets such a retention.
  * @param {string[]} topics
  */
 export function unlimitedDefaultWarning(topics) {
@@ -126,24 +125,34 @@ export async function createCopy(copy) {
     throw error
   }
 
+  // If the target refuses a default, its own retention will do, because the copy refuses records that are too old for it.
+  const isUnlimited = hasUnlimitedDefault(ofSource)
+  const essential = ESSENTIAL.filter((name) => !(isUnlimited && name === 'retention.ms'))
+  /** @type {import('./topic-policy.js').Spec} */
+  let spec = wanted
+
   // Creating comes first, because a broker may still list a topic that the controller has deleted.
   const isNew = await target.createTopics({ topics: [topicSpecOf(wanted)] }).catch((error) => {
     if (!REFUSALS.includes(error.type)) return falseIfExists(error)
-    return acceptedForm(target, wanted).then((accepted) => createAccepted(copy, accepted), falseIfExists)
+    return acceptedForm(target, wanted).then((accepted) => {
+      spec = accepted.spec
+      return createAccepted(copy, accepted, essential)
+    }, falseIfExists)
   })
   if (!isNew) await warnOfDifferences(copy, configs)
-  else if (copiesUnlimitedDefault(ofSource)) log.warn(unlimitedDefaultWarning([topic]))
+  else if (isUnlimited && spec.configs['retention.ms'] === '-1') log.warn(unlimitedDefaultWarning([topic]))
   return isNew
 }
 
 /**
  * @param {Copy} copy
  * @param {import('./topic-policy.js').AcceptedTopic} accepted
+ * @param {string[]} essential the configs whose refusal is an error
  */
-async function createAccepted({ target, topic, log }, { spec, refused }) {
+async function createAccepted({ target, topic, log }, { spec, refused }, essential) {
   for (const { name, value, reason } of refused) {
     const refusal = `The target refuses ${name}=${value} for topic '${topic}' (${reason})`
-    if (ESSENTIAL.includes(name))
+    if (essential.includes(name))
       throw new KafkaJSNonRetriableError(`${refusal}. To use another value, create the topic there`)
     log.warn(
       `${refusal}, so the copy ${name in spec.configs ? `gets ${spec.configs[name]}` : 'goes without that config'}`,

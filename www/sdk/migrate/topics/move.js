@@ -1,7 +1,7 @@
 // Moves one topic: plans its creation or checks the existing one, copies and verifies its records, and then gives it
 // the source's configs.
-import { KafkaJSNonRetriableError, NewerStateError, SCHEMAS_TOPIC } from '../../base/index.js'
-import { copiesUnlimitedDefault, effectiveConfigs, retentionOf, withoutDefaultRetention } from '../../remote/index.js'
+import { DAY_MS, KafkaJSNonRetriableError, NewerStateError, SCHEMAS_TOPIC } from '../../base/index.js'
+import { effectiveConfigs, hasUnlimitedDefault, retentionOf, withoutDefaultRetention } from '../../remote/index.js'
 import { noFindings } from '../findings.js'
 import { accessTo, permission } from '../permissions.js'
 import { SourceRecords } from '../source/records.js'
@@ -25,6 +25,8 @@ const DENIED = ['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED']
 const MIN_ISR = 'min.insync.replicas'
 const MESSAGE_BYTES = 'max.message.bytes'
 /** The usual advice, to delete the topic, would make the target's own records unreadable. */
+/** Kafka's default of `retention.ms`. */
+const WEEK_MS = 7 * DAY_MS
 const OTHER_SCHEMAS =
   "the target has a schema registry's records that are not known to be from this source, so the ids could collide. " +
   "Import the schemas with their ids through that registry's API, and select the other topics with --topic. " +
@@ -117,7 +119,7 @@ export class TopicMove {
   /** True if the plan gives the target's topic the unlimited retention that a stored cluster has by default. */
   get getsUnlimitedDefault() {
     const isSet = this.spec?.configs['retention.ms'] === '-1' || this.#configs?.updated.includes('retention.ms')
-    return Boolean(isSet) && copiesUnlimitedDefault(this.#sourceConfigs)
+    return Boolean(isSet) && hasUnlimitedDefault(this.#sourceConfigs)
   }
 
   get copy() {
@@ -349,7 +351,10 @@ export class TopicMove {
    */
   async #reportRefusal({ name, value, reason }, accepted) {
     const text = `the target refuses ${name}=${value} (${reason})${name in accepted ? `, and gets ${accepted[name]}` : ''}`
-    if (needsConsent(name, this.#sourceConfigs, Object.keys(accepted)))
+    // `prepare` checks the target's actual default before the topic gets a record.
+    const isHarmless =
+      name === 'retention.ms' && (await this.#acceptsRetention({ [name]: String(WEEK_MS), ...accepted }))
+    if (!isHarmless && needsConsent(name, this.#sourceConfigs, Object.keys(accepted)))
       this.#loss(`${text}. Give the source a value that the target accepts`)
     else this.#leaveOut(text)
     if (name === MESSAGE_BYTES && name in accepted) await this.#checkSizes(accepted)
@@ -384,7 +389,7 @@ export class TopicMove {
     const access = { canReadProgress: this.#context.canReadProgress, canAlter: this.#canAlter }
     await configs.plan(admin, this.#sourceConfigs, access).catch((error) => this.#refuseNewer(error))
     const { final, kept } = configs
-    this.#reportKept(configs)
+    await this.#reportKept(configs)
     this.mayCopy = this.left > 0 || final[TYPE] !== 'LogAppendTime'
     if (this.left === 0) return configs
 
@@ -410,13 +415,14 @@ export class TopicMove {
    * Reports the configs for which the target keeps another value than the source's.
    * @param {ConfigChange} configs
    */
-  #reportKept({ final, kept, own }) {
+  async #reportKept({ final, kept, own }) {
     const { all } = this.#sourceConfigs
     // Some services report their defaults as a new topic's own configs.
     const chosen = own.filter((name) => !this.spec || name in this.spec.configs)
-    const lossy = lossyConfigs(final, all)
+    const accepted = (await this.#acceptsRetention(final)) ? picked(final, ['retention.ms']) : {}
+    const lossy = lossyConfigs(final, { ...all, ...accepted })
     const others = kept.filter((name) => !lossy.includes(name))
-    const serious = others.filter((name) => needsConsent(name, this.#sourceConfigs, chosen))
+    const serious = others.filter((name) => !(name in accepted) && needsConsent(name, this.#sourceConfigs, chosen))
     const harmless = others.filter((name) => !serious.includes(name))
 
     const textOf = (/** @type {string[]} */ names) =>
@@ -428,6 +434,17 @@ export class TopicMove {
     if (serious.length > 0)
       this.#loss(`${textOf(serious)}. Change that, or delete the topic on the target to copy it anew`)
     if (harmless.length > 0) this.#leaveOut(textOf(harmless))
+  }
+
+  /**
+   * True if the retention of these configs can replace an unlimited one that nobody has chosen: it is at least Kafka's
+   * default, and no record has outlived it.
+   * @param {Configs} configs
+   */
+  async #acceptsRetention(configs) {
+    const retentionMs = retentionOf(configs, 'retention.ms')
+    if (!hasUnlimitedDefault(this.#sourceConfigs) || retentionMs < WEEK_MS) return false
+    return retentionMs === Infinity || (await this.#records.oldest()) >= Date.now() - retentionMs
   }
 
   /**
