@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { connectKafka, migrate, mirror } from '../../../../dist/sdk/node.js'
 import { defer, fromRoot, tabmq, until } from '../../../support/node.mjs'
-import { side } from '../../migrate/clusters.mjs'
+import { side, withPolicy } from '../../migrate/clusters.mjs'
 import { inProcess } from '../../migrate/source-tools.mjs'
 import { configsOf, warningsOf } from '../../options/tools.mjs'
 import { scratch } from './folder-tools.mjs'
@@ -50,6 +50,25 @@ async function checked(cluster) {
   await until('both checks have run', async () => (await countOf(cluster, 'brief')) === 0 && !(await isListed()))
 }
 
+/**
+ * The retention of a topic while the command runs with a config file.
+ * @param {TestContext} t
+ * @param {string} dataDir
+ * @param {string} file
+ */
+async function retentionWith(t, dataDir, file) {
+  const flags = ['--config-file', file, '--data-dir', dataDir, '--port', '0', '--topic', 'orders']
+  const { child, printed, closed } = tabmq(t, ...flags)
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  const kafka = await connectKafka({ brokers: [String(/^broker 1 is at (\S+)$/m.exec(printed.out)?.[1])] })
+  defer(t, () => kafka.close())
+  const retention = await retentionOf({ admin: kafka.admin() })
+  await kafka.close()
+  child.kill('SIGINT')
+  await closed
+  return retention
+}
+
 test('records and offsets outlast a month, until a retention is set', async (t) => {
   const dataDir = scratch(t)
   const { closed, printed } = inProcess(
@@ -88,15 +107,7 @@ test("each name of the retention replaces the default, and Kafka's week holds in
   const dataDir = scratch(t)
   const file = join(scratch(t), 'server.properties')
   fs.writeFileSync(file, 'num.partitions=2\n')
-  const { child, printed, closed } = tabmq(t, '--config-file', file, '--data-dir', dataDir, '--port', '0')
-  await until('the command is ready', () => /^ready$/m.test(printed.out))
-  const kafka = await connectKafka({ brokers: [String(/^broker 1 is at (\S+)$/m.exec(printed.out)?.[1])] })
-  defer(t, () => kafka.close())
-  await kafka.admin().createTopics({ topics: [{ topic: 'orders' }] })
-  assert.equal(await retentionOf({ admin: kafka.admin() }), WEEK)
-  await kafka.close()
-  child.kill('SIGINT')
-  await closed
+  assert.equal(await retentionWith(t, dataDir, file), WEEK)
 
   for (const [config, expected] of /** @type {const} */ ([
     [{}, '-1'],
@@ -112,6 +123,18 @@ test("each name of the retention replaces the default, and Kafka's week holds in
 
   const memory = await side(t, { topics: ['orders'] })
   assert.equal(await retentionOf(memory), WEEK)
+})
+
+test('a file that describes no Kafka broker, or comes to a folder later, brings no retention', async (t) => {
+  const [dataDir, project] = [scratch(t), scratch(t)]
+  fs.writeFileSync(join(project, 'compose.yaml'), 'services:\n  rabbit:\n    image: rabbitmq:4\n')
+  fs.writeFileSync(join(project, 'server.properties'), 'num.partitions=2\n')
+  fs.writeFileSync(join(project, 'brief.properties'), 'log.retention.minutes=2\n')
+  const start = (/** @type {string} */ name) => retentionWith(t, dataDir, join(project, name))
+  assert.equal(await start('compose.yaml'), '-1')
+  assert.equal(await start('server.properties'), '-1')
+  assert.equal(await start('server.properties'), '-1')
+  assert.equal(await start('brief.properties'), '120000')
 })
 
 test('copies between a stored cluster and one with the defaults of Kafka', async (t) => {
@@ -170,6 +193,28 @@ test('copies between a stored cluster and one with the defaults of Kafka', async
     await mirror({ from: folder.cluster, to: memory.cluster, topics: ['orders'] })
     assert.match(warnings.join(), /get retention\.ms=-1 on the target: 'orders'/)
     assert.equal(await retentionOf(memory), '-1')
+  })
+
+  await t.test("the target's week needs no consent while no record is older", async (t) => {
+    const warnings = warningsOf(t)
+    const topics = ['existing', 'policed']
+    await sendOldAndNew(folder)
+    for (const topic of topics) await folder.send(topic, 'new')
+    await memory.create('existing')
+    withPolicy(t, memory.admin, ({ configs }) => (configs['retention.ms'] === '-1' ? 'not forever' : undefined))
+    const ends = { from: folder.cluster, to: memory.cluster }
+
+    const { copied, leftOut } = await migrate({ ...ends, topics })
+    assert.equal(copied.records, 2)
+    const noted = leftOut.filter(({ text, losesMessages }) => text.includes('retention.ms=-1') && !losesMessages)
+    assert.deepEqual(noted.map(({ name }) => name).sort(), topics)
+    await assert.rejects(migrate({ ...ends, topics: ['orders'] }), /refuses retention\.ms=-1.*--allow-loss/)
+
+    await memory.cluster.reset()
+    assert.deepEqual(await mirror({ ...ends, topics: ['policed'] }), { records: 1 })
+    assert.match(warnings.join(), /refuses retention\.ms=-1 for topic 'policed'/)
+    assert.doesNotMatch(warnings.join(), /get retention\.ms=-1/)
+    await assert.rejects(mirror({ ...ends, topics: ['orders'] }), /would delete older records/)
   })
 
   await t.test('an existing topic that would delete the old records is refused', async (t) => {
