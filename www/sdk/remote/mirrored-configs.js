@@ -125,7 +125,7 @@ export async function createCopy(copy) {
     throw error
   }
 
-  // If the target refuses a default, its own retention will do, because the copy refuses records that are too old for it.
+  // If the target refuses a default, its own retention will do: the copy refuses records that are too old for it.
   const isUnlimited = hasUnlimitedDefault(ofSource)
   const essential = ESSENTIAL.filter((name) => !(isUnlimited && name === 'retention.ms'))
   /** @type {import('./topic-policy.js').Spec} */

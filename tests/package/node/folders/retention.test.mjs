@@ -126,7 +126,8 @@ test("each name of the retention replaces the default, and Kafka's week holds in
 })
 
 test('a file that describes no Kafka broker, or comes to a folder later, brings no retention', async (t) => {
-  const [dataDir, project] = [scratch(t), scratch(t)]
+  const dataDir = scratch(t)
+  const project = scratch(t)
   fs.writeFileSync(join(project, 'compose.yaml'), 'services:\n  rabbit:\n    image: rabbitmq:4\n')
   fs.writeFileSync(join(project, 'server.properties'), 'num.partitions=2\n')
   fs.writeFileSync(join(project, 'brief.properties'), 'log.retention.minutes=2\n')
