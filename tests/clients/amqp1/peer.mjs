@@ -278,7 +278,7 @@ class Link {
   }
 
   /** Writes a message at once, in frames with at most `size` of its bytes. Returns the delivery id. */
-  transfer(message, { size = 60_000, ...fields } = {}) {
+  transfer(message, { size = 60_000, ...fields } = /** @type {Record<string, unknown> & { size?: number }} */ ({})) {
     const { session, handle } = this
     const bytes = encodeMessage(message)
     const id = session.nextId

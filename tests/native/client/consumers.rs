@@ -449,6 +449,8 @@ fn seek_pause_resume_and_manual_commits_work() {
     // Out of range: continues at the subscription's start.
     rig.answer(&consumer, done(15), ms(10)).unwrap();
     rig.answer(&consumer, seek(5000), ms(10)).unwrap();
+    // The reset ends a poll, so that the host reports it.
+    assert_eq!(poll(&mut rig, 3000), None);
     assert_eq!(
         poll(&mut rig, 3000).and_then(|offsets| offsets.first().copied()),
         Some(0)

@@ -16,7 +16,7 @@ const numbered = (length) => Array.from({ length }, (_, n) => `${n}`)
  * @param {import('node:test').TestContext} t
  * @param {string[]} tasks
  * @param {object} [options] of the consumer
- * @param {object} [config] of the broker
+ * @param {Record<string, string | number>} [config] of the broker
  */
 async function start(t, tasks, options = {}, config = {}) {
   const cluster = await open(t, { brokers: 1, config, topics: ['tasks:1'] })
@@ -127,7 +127,7 @@ describe('retries in a share group', { concurrency: 3 }, () => {
     const retry = { initialRetryTime: 5, factor: 0, maxRetryTime: 40, retries: 1 }
     const { worker } = await start(t, ['task'], { retry })
     const pauses = []
-    worker.on(worker.events.CRASH, ({ payload }) => void pauses.push(payload.error.retryTime))
+    worker.on(worker.events.CRASH, ({ payload }) => void pauses.push(Reflect.get(payload.error, 'retryTime')))
     await worker.run({ eachMessage: () => Promise.reject(new Error('offline')) })
     await until('three crashes', () => pauses.length >= 3)
     assert.deepEqual(pauses.slice(0, 3), [10, 40, 40])

@@ -8,14 +8,22 @@ function countAbortListeners(t) {
   /** @type {Map<AbortSignal, Set<unknown>>} */
   const listeners = new Map()
   const { addEventListener, removeEventListener } = EventTarget.prototype
-  t.mock.method(AbortSignal.prototype, 'addEventListener', function (type, listener, options) {
-    listeners.set(this, (listeners.get(this) ?? new Set()).add(listener))
-    addEventListener.call(this, type, listener, options)
-  })
-  t.mock.method(AbortSignal.prototype, 'removeEventListener', function (type, listener, options) {
-    listeners.get(this)?.delete(listener)
-    removeEventListener.call(this, type, listener, options)
-  })
+  t.mock.method(
+    AbortSignal.prototype,
+    'addEventListener',
+    /** @this {AbortSignal} */ function (type, listener, options) {
+      listeners.set(this, (listeners.get(this) ?? new Set()).add(listener))
+      addEventListener.call(this, type, listener, options)
+    },
+  )
+  t.mock.method(
+    AbortSignal.prototype,
+    'removeEventListener',
+    /** @this {AbortSignal} */ function (type, listener, options) {
+      listeners.get(this)?.delete(listener)
+      removeEventListener.call(this, type, listener, options)
+    },
+  )
   return () => [...listeners].reduce((sum, [signal, { size }]) => sum + (signal.aborted ? 0 : size), 0)
 }
 

@@ -157,9 +157,8 @@ test('what a call has returned can be passed on whole', async (t) => {
   const ofNestJs = { ...record, topic, partition: 0 }
   const { offset: _, ...withoutOffset } = record
   await kafka.producer().send({ topic, messages: [record, ofKafkajs, ofNestJs, withoutOffset] })
-  await assert.rejects(kafka.producer().send({ topic, messages: [{ topic: 'other', value: 'x' }] }), {
-    option: 'topic',
-  })
+  const misdirected = { topic: 'other', value: 'x' }
+  await assert.rejects(kafka.producer().send({ topic, messages: [misdirected] }), { option: 'topic' })
   const ends = await admin.fetchTopicOffsets(topic)
   await admin.setOffsets({ groupId, topic, partitions: ends })
   const [{ partitions }] = await admin.fetchOffsets({ groupId })

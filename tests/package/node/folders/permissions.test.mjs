@@ -51,11 +51,15 @@ for (const [lack, listenFails] of Object.entries({
     const dataDir = scratch(t)
     useOwnTmpdir(t)
     const { listen } = Server.prototype
-    t.mock.method(Server.prototype, 'listen', function (options, ...rest) {
-      const error = options?.path?.startsWith(dataDir) && listenFails(options)
-      if (error) throw error
-      return listen.call(this, options, ...rest)
-    })
+    t.mock.method(
+      Server.prototype,
+      'listen',
+      /** @this {Server} */ function (options, ...rest) {
+        const error = options?.path?.startsWith(dataDir) && listenFails(options)
+        if (error) throw error
+        return listen.call(this, options, ...rest)
+      },
+    )
     t.mock.method(fs, 'chmodSync', () => {
       throw failure('EINVAL', 'chmod')
     })
@@ -72,12 +76,16 @@ test('of two contenders at once, at most one gets the lock, even if one has no s
   const { listen } = Server.prototype
   let calls = 0
   let second
-  t.mock.method(Server.prototype, 'listen', function (...args) {
-    if (++calls === 1) throw failure('EACCES', 'listen')
-    // The second begins just before the first has a socket in the other place.
-    if (calls === 2) second = tryLock(dataDir)
-    return listen.apply(this, args)
-  })
+  t.mock.method(
+    Server.prototype,
+    'listen',
+    /** @this {Server} */ function (...args) {
+      if (++calls === 1) throw failure('EACCES', 'listen')
+      // The second begins just before the first has a socket in the other place.
+      if (calls === 2) second = tryLock(dataDir)
+      return Reflect.apply(listen, this, args)
+    },
+  )
   const attempts = [await tryLock(dataDir), await second]
   const releases = attempts.flatMap((attempt) => ('release' in attempt ? attempt.release : []))
   for (const release of releases) release()

@@ -223,7 +223,10 @@ test('copies between a stored cluster and one with the defaults of Kafka', async
     await Promise.all([sendOldAndNew(folder), memory.create('orders')])
     const ends = { from: folder.cluster, to: memory.cluster, topics: ['orders'] }
     await assert.rejects(migrate(ends), /retention\.ms=604800000, the target would delete records/)
-    const { message } = await mirror(ends).then(assert.fail, (error) => error)
+    const { message } = await mirror(ends).then(
+      () => assert.fail('the mirror has started'),
+      (error) => error,
+    )
     assert.match(message, /retention\.ms=604800000 on the target, which would delete older records/)
     assert.equal(await countOf(memory), 0)
 

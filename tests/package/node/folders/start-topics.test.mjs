@@ -8,9 +8,9 @@ import { scratch } from './folder-tools.mjs'
 
 /** Returns a function that starts the folder's cluster with some topics, calls `work`, and closes it. */
 function starter(t, brokers = 1, dataDir = scratch(t)) {
-  return async (topics, work = async (_admin, _cluster) => {}) => {
+  return async (topics, work) => {
     const cluster = await open(t, { brokers, config: {}, dataDir, topics })
-    const result = await work(cluster.kafka().admin(), cluster)
+    const result = await work?.(cluster.kafka().admin(), cluster)
     await cluster.close()
     return result
   }

@@ -354,7 +354,7 @@ export class Consumer {
    * @type {Api['seek']}
    */
   seek(given) {
-    const { topic, partition, offset } = withOnly(given ?? {}, PLACE_FIELDS, OFFSET_RESULT_FIELDS)
+    const { topic, partition, offset } = withOnly(given, PLACE_FIELDS, OFFSET_RESULT_FIELDS)
     const place = [topicOf(topic), givenPartitionOf(partition), offsetOf(offset, 'offset', { special: true })]
     this.#running().seek(.../** @type {[string, number, number]} */ (place))
   }
