@@ -68,6 +68,12 @@ export const KNOWN_BREAKS = [
     kinds: ['turns'],
   },
   { what: 'stops all partitions during the pause before a retry', programs: ['retry'], kinds: ['hang'] },
+  {
+    what: 'skips to the end if the records at its commit are deleted',
+    programs: ['retention'],
+    kinds: ['start'],
+    when: (/** @type {{ fromBeginning: boolean }} */ plan) => !plan.fromBeginning,
+  },
   { what: 'does not log the offsets when it jumps over deleted records', programs: ['retention'], kinds: ['silence'] },
   {
     what: 'reorders sends that are made together, and repeats records when it retries',

@@ -1,4 +1,5 @@
-// The records at a group's commit are deleted before it runs. The consumer must log where it was, and where it goes on.
+// The records at a group's commit are deleted before it runs. The consumer must go on at the log's start, and log
+// both offsets.
 import { range } from '../choices.mjs'
 import { Member } from './member.mjs'
 import { Break } from '../trial.mjs'
@@ -40,5 +41,6 @@ export async function run(trial, { style, fromBeginning, committed, deleted }) {
 
   const hasBoth = (/** @type {string} */ line) => [committed, first].every((offset) => line.match(`\\b${offset}\\b`))
   if (!trial.logged.some(hasBoth)) trial.breaks.push(new Break('silence', `no line has ${committed} and ${first}`))
-  return Number(first) < RECORDS ? first : 'the end'
+  if (Number(first) !== committed + deleted) throw new Break('start', `it goes on at ${first}`)
+  return first
 }
