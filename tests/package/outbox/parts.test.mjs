@@ -97,12 +97,20 @@ test('the results of libraries, other realms and plain functions are understood'
       { statusCode: 200, headers: HTML, body: stream(PAGE) },
       { statusCode: 200, headers: {}, redirectUrls: ['https://shop.example/login'] },
       read(new Response(PAGE, { headers: HTML })),
+      new Response(PAGE, { status: 400, headers: HTML }),
+      { upload: Promise.resolve(busy) },
       failed(bad),
       [ok, bad, busy],
       Promise.allSettled([ok, Promise.reject(new Error('offline'))]),
     ],
     'after 7000': [xhr, failed({ status: 503, headers: LATER }), { statusCode: 429, headers: LATER }, [busy, xhr]],
-    dead: [new RejectError('no'), { statusCode: 422, headers: {} }, [ok, bad], Promise.allSettled([bad])],
+    dead: [
+      new RejectError('no'),
+      { status: 400, headers: HTML, data: 'No such product' },
+      { statusCode: 422, headers: {} },
+      [ok, bad],
+      Promise.allSettled([bad]),
+    ],
   }
   for (const [expected, all] of Object.entries(results))
     for (const [at, result] of all.entries()) assert.equal(await outcome(() => result), expected, `${expected} ${at}`)

@@ -6,8 +6,11 @@ import { isError, isList, isObject, nestedOutcomes } from './nested.js'
 import { BEGINNING, HttpResponse } from './response.js'
 import { waitOf } from './retry-after.js'
 
-/** The 2xx statuses with which captive portals, bot checks and the fallbacks of single-page apps serve their pages. */
-const PAGE_STATUSES = [200, 202, 203]
+/**
+ * The statuses with which others than the endpoint serve their pages: captive portals, bot checks, the fallbacks of
+ * single-page apps, and proxies that refuse a header, such as too large a cookie.
+ */
+const PAGE_STATUSES = [200, 202, 203, 400]
 const MULTI_STATUS = 207
 /** Express, Flask and PHP call a plain "OK" text/html, so the body decides. */
 const MARKUP = /^\s*<[a-z!?]|<(!doctype|html|head|body|meta|script|form)\b/i
@@ -146,7 +149,7 @@ async function failureOfResponse(response, { name, isFinal }) {
     return (await isPage(response))
       ? failure(`${answered} with a page of HTML, perhaps of a login or a captive portal, which is no acceptance`)
       : null
-  return failure(answered, isFinal(status) && waitMs === undefined)
+  return failure(answered, isFinal(status) && waitMs === undefined && !(await isPage(response)))
 }
 
 /** @param {HttpResponse} response */

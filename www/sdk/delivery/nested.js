@@ -3,7 +3,8 @@ import { tagOf } from '../base/index.js'
 import { HttpResponse } from './response.js'
 
 /**
- * The errors and responses at any depth of an object's plain objects and lists. JSON has neither, whatever its fields.
+ * The errors, responses and promises at any depth of an object's plain objects and lists. JSON has none of them,
+ * whatever its fields.
  * @param {object} result
  * @param {Set<unknown>} seen what has been looked at, because a result may contain itself
  */
@@ -14,7 +15,7 @@ export function nestedOutcomes(result, seen) {
     for (const value of isList(parent) ? parent.values() : fieldsOf(parent)) {
       if (!isObject(value) || seen.has(value)) continue
       seen.add(value)
-      if (isError(value) || isResponse(value)) found.push(value)
+      if (isError(value) || isResponse(value) || tagOf(value) === 'Promise') found.push(value)
       // The inside of another class is its own business.
       else if (isList(value) || isPlain(value)) pending.push(value)
     }
