@@ -18,7 +18,7 @@ import { Logs } from './logs.js'
 import { Losses } from './losses.js'
 import { isReady, startAll, statesOf, untilFenced } from './opening.js'
 import { warnOfRefusedClients } from './refused-clients.js'
-import { checkConfigNames, rereadFiles, settle, unstoredSettingsOf } from './settings.js'
+import { checkConfigNames, rereadFiles, settle, unstoredSettingsOf, withNoExpiry } from './settings.js'
 import { checkReplicas } from './start-topics.js'
 import { warnOfStorage } from './storage-problems.js'
 import { Workers } from './workers.js'
@@ -136,7 +136,8 @@ export class Cluster {
         ),
     )
     // Not earlier: a config that the brokers refuse must not be stored.
-    if (store) await this.#catalog.keep(settings, fromFiles)
+    const leavesFiles = fromFiles && !this.#options.namesInFiles
+    if (store) await this.#catalog.keep(leavesFiles ? withNoExpiry(settings) : settings, fromFiles)
     this.#options.folder?.upgrade()
     const reason = coded('storedDeleted', 'its data was deleted while it was running')
     this.#options.folder?.watch(

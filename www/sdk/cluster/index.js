@@ -1,4 +1,5 @@
 // A cluster's brokers, in the tab or process that runs them.
+export { NO_EXPIRY } from './broker-config.js'
 export { checkBrokers, checkClusterId, deleteData, nextEpoch } from './catalog.js'
 export { isDeleted } from './catalog-watch.js'
 export { Clock } from './clock.js'

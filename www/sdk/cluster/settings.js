@@ -93,6 +93,18 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
 }
 
 /**
+ * Adds the defaults with which a start without files runs, so that a later start with files does not delete what they
+ * have kept.
+ * @param {Settings} settings
+ * @returns {Settings}
+ */
+export function withNoExpiry(settings) {
+  const named = new Set(Object.keys(settings.config).map(withoutUnit))
+  const defaults = Object.entries(NO_EXPIRY).filter(([name]) => !named.has(withoutUnit(name)))
+  return { ...settings, config: { ...settings.config, ...Object.fromEntries(defaults) } }
+}
+
+/**
  * @param {UnstoredSettings} options
  * @returns {UnstoredSettings}
  */

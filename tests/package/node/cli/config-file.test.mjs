@@ -32,7 +32,7 @@ test('a line that is removed from a config file stops applying, and kept configs
 
   const both = file('KAFKA_LOG_RETENTION_MS=1000\nKAFKA_NUM_PARTITIONS=2\n')
   assert.deepEqual(await start(...both, '--config', 'num.partitions=3'), ['1000', '3', 'north', earlier])
-  assert.deepEqual(await start(), ['1000', '3', 'north', `${earlier}, log.retention.ms=1000, num.partitions=3`])
+  assert.deepEqual(await start(), ['1000', '3', 'north', 'broker.rack=north, log.retention.ms=1000, num.partitions=3'])
   const none = file('# log.retention.ms=1000\n')
   assert.deepEqual(await start(...none, '--unset-config', 'broker.rack'), [
     null,

@@ -108,6 +108,8 @@ test("each name of the retention replaces the default, and Kafka's week holds in
   const file = join(scratch(t), 'server.properties')
   fs.writeFileSync(file, 'num.partitions=2\n')
   assert.equal(await retentionWith(t, dataDir, file), WEEK)
+  await migrate({ from: dataDir, to: (await side(t, {})).cluster, dryRun: true })
+  assert.equal(await retentionWith(t, dataDir, file), WEEK, 'a migration only reads the folder')
 
   for (const [config, expected] of /** @type {const} */ ([
     [{}, '-1'],
@@ -120,6 +122,7 @@ test("each name of the retention replaces the default, and Kafka's week holds in
     assert.equal(await retentionOf(folder), expected, JSON.stringify(config))
     await folder.cluster.close()
   }
+  assert.equal(await retentionWith(t, dataDir, file), '-1', 'the folder has run without the file')
 
   const memory = await side(t, { topics: ['orders'] })
   assert.equal(await retentionOf(memory), WEEK)

@@ -1,5 +1,6 @@
 // The flags of `npx tabmq` that name files, configs and users.
 import { statSync } from 'node:fs'
+import { NO_EXPIRY } from '../../cluster/index.js'
 import { refuse } from './arguments.js'
 import { configNamed } from '../config/config-names.js'
 import { FILE_BYTES_MAX, readLimited } from '../config/text-files.js'
@@ -59,11 +60,16 @@ export function listenersOf({ listener, port, advertise }) {
  * Names the settings that a data folder has kept from an earlier start.
  * @param {import('../../index.js').Cluster} cluster
  * @param {object} configs the configs of this start
- * @param {string} [profile]
+ * @param {string | undefined} profile
+ * @param {boolean} hasKafkaFile
  */
-export function warnOfKeptSettings({ settings }, configs, profile) {
+export function warnOfKeptSettings({ settings }, configs, profile, hasKafkaFile) {
   const given = Object.keys(configs).map(configNamed)
-  const kept = Object.entries(settings?.config ?? {}).filter(([name]) => !given.includes(name))
+  /** @type {Record<string, string>} */
+  const defaults = hasKafkaFile ? {} : NO_EXPIRY
+  const kept = Object.entries(settings?.config ?? {}).filter(
+    ([name, value]) => !given.includes(name) && value !== defaults[name],
+  )
   if (kept.length > 0)
     console.warn(
       `tabmq: the data folder keeps these configs from an earlier start: ${kept.map((pair) => pair.join('=')).join(', ')}. To remove one, use --unset-config NAME`,
@@ -91,11 +97,12 @@ export const topicsOf = (fileTopics = [], flags = []) => [
 ]
 
 /**
- * Sets the named configs of topics that exist.
+ * Gives topics that exist the named configs and partitions.
  * @param {import('../../index.js').Cluster} cluster
  * @param {TopicSpec[]} topics
  */
 export async function alterTopics(cluster, topics) {
+  if (topics.length === 0) return
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
   await admin.ensureTopics({ topics }).finally(() => admin.disconnect())
 }
