@@ -3,9 +3,11 @@ import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { connectKafka } from '../../../../dist/sdk/node.js'
 import { certificate } from '../../../support/certificates.mjs'
-import { open } from '../../../support/node.mjs'
+import { defer, open } from '../../../support/node.mjs'
 import { folderWith, kafka } from '../compose/tools.mjs'
+import { serving } from '../ports/queue-tools.mjs'
 import { refusalOf } from './refusal.mjs'
 
 test('the command refuses a flag that it would drop, before it writes anything', async (t) => {
@@ -39,4 +41,24 @@ test('listen opens no port without the login or TLS that its options or the conf
   ]))
     await assert.rejects(cluster.listen(options), { name: 'TabmqOptionError', message })
   assert.deepEqual((await cluster.listen({ users })).protocols, { SASL_PLAINTEXT: 'SASL_PLAINTEXT' })
+})
+
+test('a listener without a login does not show the queues that have one', async (t) => {
+  async function readJournal(/** @type {string} */ broker, /** @type {object} */ options = {}) {
+    const client = await connectKafka({ brokers: [broker], logLevel: 0, ...options })
+    defer(t, () => client.close())
+    return client.admin().fetchTopicOffsets('__queues')
+  }
+  async function listening(/** @type {object} */ options) {
+    const cluster = await open(t, { brokers: 1, config: {} })
+    return (await cluster.listen({ users: { app: 'secret' }, amqpPort: 0, ...options }))[0]
+  }
+  const denied = { type: 'TOPIC_AUTHORIZATION_FAILED' }
+
+  const { printed } = await serving(t, '--listener', 'PLAINTEXT:0', '--user', 'app:secret')
+  await assert.rejects(readJournal(String(/^broker 1 is at (\S+)$/m.exec(printed.out)?.[1])), denied)
+  await assert.rejects(readJournal(await listening({ listeners: [{ protocol: 'PLAINTEXT' }] })), denied)
+
+  const sasl = { mechanism: 'plain', username: 'app', password: 'secret' }
+  assert.equal((await readJournal(await listening({}), { sasl })).length, 1)
 })

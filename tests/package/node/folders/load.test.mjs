@@ -1,9 +1,11 @@
 // `--load` with a data folder loads its file, or the start fails.
 import assert from 'node:assert/strict'
-import { renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { open, sendTo, tabmq, until } from '../../../support/node.mjs'
+import { connectKafka } from '../../../../dist/sdk/node.js'
+import { defer, open, sendTo, tabmq, until } from '../../../support/node.mjs'
+import { configsOf } from '../../options/tools.mjs'
 import { refusalOf } from '../cli/refusal.mjs'
 import { scratch, valuesOf } from './folder-tools.mjs'
 
@@ -44,4 +46,30 @@ test('a folder loads a file once, and refuses one that it can neither load nor r
   // An earlier release leaves no note, and neither does a crash just after the load.
   rmSync(join(dataDir, 'loaded-1.txt'))
   assert.match(await refusalOf(t, 2, ...flags('renamed')), CONFLICT)
+})
+
+test('--topic applies to a loaded topic, or the start fails before it writes anything', async (t) => {
+  const dataDir = scratch(t)
+  const file = join(scratch(t), 'orders.zip')
+  writeFileSync(file, await (await open(t, { ...ONE, topics: ['orders:2'] })).snapshot())
+  const flags = ['--port', '0', '--control-port', '0', '--data-dir', dataDir, '--load', file]
+
+  for (const more of [['orders:1'], ['orders:2:2', '--brokers', '2']])
+    assert.match(await refusalOf(t, 2, ...flags, '--topic', ...more), /--topic: --load brings orders:2:1/)
+  assert.deepEqual(readdirSync(dataDir), [])
+
+  const { child, printed } = tabmq(t, ...flags, '--topic', 'orders:3:compact')
+  await until('the command is ready', () => /^ready$/m.test(printed.out) || assert.equal(child.exitCode, null))
+  const [broker, control] = ['broker 1', 'control port'].map((name) =>
+    String(RegExp(`${name} is at (\\S+)`).exec(printed.out)?.[1]),
+  )
+  const kafka = await connectKafka({ brokers: [broker] })
+  defer(t, () => kafka.close())
+  async function shape() {
+    const admin = kafka.admin()
+    return [(await admin.fetchTopicOffsets('orders')).length, (await configsOf(admin, 'orders'))['cleanup.policy']]
+  }
+  assert.deepEqual(await shape(), [3, 'compact'])
+  assert.ok((await fetch(new URL('/reset', control), { method: 'POST' })).ok)
+  assert.deepEqual(await shape(), [3, 'compact'])
 })

@@ -20,7 +20,7 @@ import { helpOf } from './help.js'
 import { readPlan } from './config-files.js'
 import { checkListenerConfigs, warnOfConflicts, warnOfSpareAddresses } from './conflicts.js'
 import { JournalCommand } from './journal.js'
-import { loadOnce } from './load.js'
+import { checkLayouts, loadOnce } from './load.js'
 import { checkProtection } from './protection.js'
 import { ALTERNATIVES, prepareVolumeFolder } from '../config/volume-folder.js'
 import {
@@ -201,6 +201,8 @@ function kafkaOptions() {
       usersAreFromFiles: !security.users,
       tlsIsFromFiles: !security.tls,
       insecure: flags.insecure,
+      // A separate queue server hides its topics itself, and knows more of them.
+      queuesHaveLogin: !isSeparate && portDecisions.some(({ isOpen, options }) => isOpen && options.users),
     },
   }
 }
@@ -236,13 +238,16 @@ async function runCluster() {
     queuePorts: portDecisions,
     hasRegistry: (registryPort ?? plan?.registry?.port) !== undefined,
   })
+  const brokerCount = brokers === undefined ? plan?.count : number(brokers)
+  const flagTopics = topicsOf([], values.topic)
+  if (snapshot) checkLayouts(snapshot, flagTopics, { brokers: brokerCount ?? 1, folder: dataDir })
   if (volumeFolder) prepareVolumeFolder(volumeFolder)
 
   const fileConfigs =
     kafkaSeriesOf(kafkaVersion.version) === '3.9' ? withTimestampLimits(plan?.configs ?? []) : plan?.configs
   const configs = Object.fromEntries([...(fileConfigs ?? []), ...configFlags])
   const cluster = await createCluster({
-    brokers: brokers === undefined ? plan?.count : number(brokers),
+    brokers: brokerCount,
     profile: /** @type {any} */ (profile),
     kafkaVersion: kafkaVersion.version,
     rabbitmqVersion: rabbitmqVersion.version,
@@ -254,12 +259,15 @@ async function runCluster() {
     dataDir,
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
-  if (dataDir && plan?.alteredTopics.length) await alterTopics(cluster, plan.alteredTopics)
-  warnOfKeptSettings(cluster, configs, profile)
+  if (dataDir && plan) await alterTopics(cluster, plan.alteredTopics)
+  warnOfKeptSettings(cluster, configs, profile, Boolean(plan?.brokers.length))
   warnOfFewBrokers(cluster)
   const topics = topicsOf(plan?.topics, values.topic)
 
   const loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir }))
+  // The snapshot replaces the empty topics of the start.
+  const afterLoad = () => alterTopics(cluster, [...(plan?.alteredTopics ?? []), ...flagTopics])
+  if (loaded) await afterLoad()
 
   /** @type {import('../../amqp/messages.js').Link} */
   const link = Object(cluster)[QUEUE_LINK]
@@ -336,6 +344,7 @@ async function runCluster() {
             urls: { ...urls, ...registryUrls },
             services: serviceUrls,
             snapshot,
+            afterLoad,
             queues,
             afterReset,
           }),

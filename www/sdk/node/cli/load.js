@@ -7,6 +7,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readText } from '../config/text-files.js'
 import { LOADED_FILE } from '../folder/data-folder.js'
+import { storedIn } from '../folder/read-folder.js'
 import { rename } from '../folder/rename.js'
 import { syncFolder } from '../folder/sync.js'
 import { printable, refuse } from './arguments.js'
@@ -16,6 +17,27 @@ import { printable, refuse } from './arguments.js'
 
 /** Room for the names of 100,000 topics, in bytes. */
 const FILE_BYTES_MAX = 32 << 20
+
+/**
+ * Refuses a `--topic` whose layout the snapshot's topic can't get. It runs before the cluster is opened.
+ * @param {Snapshot} snapshot
+ * @param {import('../../index.js').TopicSpec[]} specs
+ * @param {{ brokers: number, folder?: string }} start `brokers`: those of a new cluster
+ */
+export function checkLayouts(snapshot, specs, { brokers, folder }) {
+  const brokerCount = Object(folder && storedIn(folder)?.catalog).brokers?.length ?? brokers
+  for (const { topic, numPartitions, replicationFactor } of specs) {
+    const saved = snapshot.topics.find((one) => one.topic === topic)
+    if (!saved) continue
+    const partitions = saved.partitions.length
+    const replicas = Math.min(saved.replicationFactor, brokerCount)
+    if ((numPartitions ?? partitions) < partitions || (replicationFactor ?? replicas) !== replicas)
+      refuse(
+        `--topic: --load brings ${printable(`${topic}:${partitions}:${replicas}`)}, which can't get fewer partitions or other replicas. Name those numbers, or only the topic`,
+        2,
+      )
+  }
+}
 
 /**
  * Resolves with what it has loaded, or with undefined if the folder has the snapshot already.

@@ -27,7 +27,8 @@ export async function snapshotToLoad(path, isStored) {
     const copy = isCopied ? await received(path, fs.createReadStream(path), isStored) : undefined
     const file = new SnapshotFile(path, copy)
     const restore = await restorerOf(file, isStored)
-    return { entries: file.entries, restore, checkAgain: async () => (isCopied ? restore : restorerOf(file, isStored)) }
+    const checkAgain = async () => (isCopied ? restore : restorerOf(file, isStored))
+    return { entries: file.entries, topics: (await manifestOf(file)).topics, restore, checkAgain }
   } catch (error) {
     return refuse(`--load: ${printable(error.message.includes(path) ? error.message : `${path}: ${error.message}`)}`, 2)
   }
@@ -67,15 +68,20 @@ export async function restorerOf(file, isStored) {
   const size = [...file.entries.values()].reduce((sum, entry) => sum + entry.size, 0)
   checkFits(`${file.path}, unpacked`, size, isStored)
   // The manifest comes first, so that another kind of .zip is refused before it is read.
-  checkManifestSize(file.entries)
-  const manifest = manifestIn([...file.entries.keys()])
-  parseManifest((await file.unpack(undefined, undefined, manifest))[manifest])
+  await manifestOf(file)
   const files = /** @type {Uint8Array & UnpackedSnapshot} */ (new UnpackedSnapshot(await file.unpack()))
   /**
    * @param {Cluster} cluster
    * @param {import('../../index.js').RestoreOptions} [options]
    */
   return (cluster, options) => cluster.restore(files, { ...options, ...{ [KEPT_FOREVER]: warnOfRetention } })
+}
+
+/** @param {SnapshotFile} file */
+async function manifestOf(file) {
+  checkManifestSize(file.entries)
+  const path = manifestIn([...file.entries.keys()])
+  return parseManifest((await file.unpack(undefined, undefined, path))[path])
 }
 
 /**

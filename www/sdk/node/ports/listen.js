@@ -91,6 +91,9 @@ export async function listen(backend, givenOptions) {
         origins: [...origins],
         ...secured,
       })
+    const queuesHaveLogin = command ? command.queuesHaveLogin : hasQueues && secured.users
+    if (queuesHaveLogin && open.some(admitsAnyone))
+      await Object((await backend.loadQueues()).tab)[QUEUE_LINK].hideTopics([])
     const admitted = command?.usersAreFromFiles ? usersOfFiles(open, warn) : secured.users
     await listening.open(admitted)
     command?.opened?.(backend, admitted ?? [])
@@ -135,6 +138,12 @@ function checkProtection(listeners, { users, tls }) {
     throw new TabmqOptionError('users', `protects no port: ${closed ?? 'no listener has SASL'}`)
   if (tls && !protocols.some(hasTls))
     throw new TabmqOptionError('tls', `protects no port: ${closed ?? 'no listener has SSL'}`)
+}
+
+/** @param {import('./kafka/listeners.js').Listener} listener */
+function admitsAnyone(listener) {
+  const { login, clientCertificate } = rowOf(listener, [])
+  return !login && !clientCertificate
 }
 
 /** @param {string} warning */

@@ -11,12 +11,13 @@ import { checkHealth, problemsOf } from './health.js'
  * @param {import('../../../index.js').Cluster} cluster
  * @param {{ addresses?: import('../../../index.js').Addresses, urls: object, services: { name: string, urls: object
  *   }[], snapshot: Awaited<ReturnType<typeof import('../snapshots.js').snapshotToLoad>> | null, queues?:
- *   import('./health.js').QueueState, afterReset: () => Promise<unknown> }} start
+ *   import('./health.js').QueueState, afterReset: () => Promise<unknown>, afterLoad: () => Promise<void> }} start
  *   - `services`: the services of a compose file
  *   - `snapshot`: the snapshot that `--load` names
+ *   - `afterLoad`: applies `--topic` to that snapshot's topics
  * @returns {import('./port.js').Routes}
  */
-export function controlRoutes(cluster, { addresses, urls, services, snapshot, queues, afterReset }) {
+export function controlRoutes(cluster, { addresses, urls, services, snapshot, queues, afterReset, afterLoad }) {
   /** @type {Promise<unknown>} */
   let lastTask = Promise.resolve()
   /**
@@ -52,6 +53,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
       throw new HttpError(409, `Nothing was reset, because the file of --load can't be read again: ${error.message}`)
     })
     await resetTo(restore)
+    if (restore) await afterLoad()
   }
 
   async function startBrokers() {
