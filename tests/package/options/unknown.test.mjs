@@ -146,6 +146,20 @@ test('every call that changes data refuses an unknown option at any depth', asyn
   )
 })
 
+test('a missing value removes no config, and a text is no flag', async (t) => {
+  const configEntries = [{ name: 'retention.ms', value: '-1' }]
+  const admin = (await open(t, { ...ONE_BROKER, topics: [{ topic, configEntries }] })).kafka().admin()
+  for (const entry of [{ name: 'retention.ms' }, { name: 'retention.ms', value: undefined }]) {
+    const resources = [{ type: 2, name: topic, configEntries: [entry] }]
+    await assert.rejects(admin.alterConfigs(Object({ resources })), { name: 'TabmqOptionError', option: 'value' })
+  }
+  assert.equal((await configsOf(admin, topic))['retention.ms'], '-1')
+
+  const asked = { groupId, topics: [topic], resolveOffsets: 'false' }
+  await assert.rejects(admin.fetchOffsets(Object(asked)), { name: 'TabmqOptionError', option: 'resolveOffsets' })
+  assert.deepEqual(await admin.listGroups(), { groups: [] })
+})
+
 test('what a call has returned can be passed on whole', async (t) => {
   const kafka = (await open(t, ONE_BROKER)).kafka({ logLevel: 0 })
   const admin = kafka.admin()

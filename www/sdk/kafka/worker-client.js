@@ -12,6 +12,9 @@ import {
   MESSAGES_VERSION,
   TabmqOptionError,
   because,
+  by,
+  check,
+  flag,
   refuseOptions,
   otherScript,
   restored,
@@ -87,7 +90,7 @@ export function lend({ end: cluster, module, connect, ended, jobs, storedAs, isD
     /** @param {{ leaveGroups?: boolean }} [options] */
     end(options = {}) {
       refuseOptions(options, ['leaveGroups'])
-      const { leaveGroups = true } = options
+      const { leaveGroups } = check({ leaveGroups: options.leaveGroups }, { leaveGroups: by(flag, true) })
       if (isEnded) return
       isEnded = true
       unwatch()

@@ -334,6 +334,7 @@ export class Admin {
    */
   async fetchOffsets(given) {
     const { groupId, topics, resolveOffsets = false, ...unused } = objectOf(given)
+    check({ resolveOffsets }, { resolveOffsets: by(flag, false) })
     if (resolveOffsets) withOnly(given, ['groupId', 'topics', 'resolveOffsets'], ['timeout'])
     this.#ignore('fetchOffsets', unused)
     checkLengths(topics, 'topics')
@@ -517,10 +518,11 @@ export class Admin {
       resources: changes.map(({ type, name, configEntries }) => [
         resourceTypeOf(type),
         name,
-        entriesWith(configEntries, 'configEntries', ['name', 'value']).map(({ name, value }) =>
-          // Without a value the config is unset.
-          [name, value === null || value === undefined ? undefined : String(value)],
-        ),
+        entriesWith(configEntries, 'configEntries', ['name', 'value']).map(({ name, value }) => {
+          if (value === undefined)
+            throw new TabmqOptionError('value', `of the config '${name}' is missing. To remove the config, pass null`)
+          return [name, value === null ? undefined : String(value)]
+        }),
       ]),
     })
     return {
