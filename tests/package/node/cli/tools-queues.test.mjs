@@ -80,6 +80,12 @@ test('looking at a queue', async (t) => {
     assert.deepEqual(await drain(channel, 'orders'), ['b'])
   })
 
+  await t.test('says that it cannot read a stream', async () => {
+    await channel.assertQueue('events', { arguments: { 'x-queue-type': 'stream' } })
+    for (const flag of ['--keep', '--remove'])
+      assert.match((await run(`${read} events ${flag}`, { status: 1 })).err, /'events', which is a stream.* consume /)
+  })
+
   await t.test('costs no delivery in the management API', async () => {
     await channel.assertQueue('dlq', FRAGILE)
     await publish(channel, 'dlq', ['a', 'b'])

@@ -177,7 +177,8 @@ async function reader(queue, values, properties) {
     const others = JSON.stringify({ exchange, routingKey, redelivered, properties, propertyTypes }).slice(1, -1)
     return `${escapedJson(`{${membersOf('value', value)},${others}${originMembersOf('value', value)}}`)}\n`
   }
-  return async (connection) => {
+  /** @param {Connection} connection */
+  async function read(connection) {
     if (!connection.canBrowse && !values.remove && !values.keep)
       throw new Error(
         'This server can show a message only by delivering it, which counts towards the delivery limit of a quorum queue. Add --keep to return the messages at the end, or --remove.',
@@ -199,4 +200,12 @@ async function reader(queue, values, properties) {
       await connection.ask((channel) => channel.close())
     }
   }
+  return (connection) =>
+    read(connection).catch((error) => {
+      if (!error.message.includes('not supported by stream queues')) throw error
+      const ofKafka = connection.isToTabmq ? ', or npx tabmq consume if it is a Kafka topic' : ''
+      throw new Error(
+        `--read can't read '${queue}', which is a stream. Use an AMQP consumer with x-stream-offset${ofKafka}.`,
+      )
+    })
 }
