@@ -202,8 +202,8 @@ export interface JobsLink {
   resets?(): number
   /** Calls `listener` when `resets` has grown. Returns a function that ends this. */
   onReset?(listener: () => void): () => void
-  /** Where the cluster's waits find the workers, with the names of their queues. */
-  workers?: Map<object, string>
+  /** Where the cluster's waits find the workers. */
+  workers?: JobWorkers
   /** The cluster's name, if it is on IndexedDB. */
   storedAs?: string
   /** True if `closed` was aborted because the cluster's data is gone. */
@@ -226,3 +226,6 @@ export type FromLender =
   | { type: 'rebalancing'; group: string }
   /** The cluster was closed in the page's tab, or the page has called `end`. */
   | { type: 'over'; isDeleted?: boolean; reason?: string; coded?: import('./events.js').Coded }
+
+/** Workers of jobs, with the names of their queues. */
+export type JobWorkers = Map<{ abortedJobs(): string[] }, string>

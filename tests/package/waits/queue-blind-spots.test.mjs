@@ -110,6 +110,41 @@ test('the timeout names a job whose handler has not finished', async (t) => {
   await cluster.drained()
 })
 
+test('drained waits for a handler that still runs after its job has timed out', async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  t.mock.method(console, 'error', () => {})
+  t.mock.method(console, 'warn', () => {})
+  const jobs = await openJobs(cluster, 'mail')
+  let finish
+  const finished = new Promise((resolve) => (finish = resolve))
+  jobs.work(() => finished, { timeout: 10 })
+  await jobs.add('hello', { id: 'welcome-7', attempts: 1 })
+
+  for (const target of [{}, { queue: 'jobs.mail' }])
+    await outlasts((limit) => cluster.drained({ ...target, ...limit }), /ms: the handler of job 'welcome-7' has not/)
+  await cluster.drained({ except: [{ queue: 'jobs.mail' }] })
+  finish()
+  await cluster.drained()
+})
+
+test("a subscriber in RabbitMQ's STOMP dialect is left out by its header client-id", async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  const { stompUrl } = await cluster.listen({ stompPort: 0, stompDialect: 'rabbitmq' })
+  async function subscribe(headers) {
+    const stomp = await Stomp.open(stompUrl, headers)
+    defer(t, () => stomp.socket.destroy())
+    await stomp.call('SUBSCRIBE', { id: 1, destination: '/topic/news' })
+    await stomp.call('SEND', { destination: '/topic/news' })
+  }
+
+  const except = [{ clientId: 'probe' }]
+  await subscribe({ 'client-id': 'probe' })
+  assert.match((await refusalOf(cluster.drained())).message, /except: \[{ clientId: 'probe' }\]/)
+  await cluster.drained({ except })
+  await subscribe({})
+  assert.match((await refusalOf(cluster.drained({ except }))).message, /the STOMP client at .* header client-id/)
+})
+
 test('automatic acks are a blind spot from the first message on', async (t) => {
   const { cluster, connect, sender, stompUrl } = await withMail(t)
   const worker = await connect('mailer')
@@ -155,7 +190,7 @@ test('the error names an `except` that also works in the next run, and in a wait
   await cluster.drained({ queue: 'mail', except: [{ clientId: 'mailer' }] })
 })
 
-test('direct reply-to is no blind spot, and a library that acks early is one until it is trusted', async (t) => {
+test('direct reply-to is a blind spot until it is left out, and a library that acks early until it is trusted', async (t) => {
   const { cluster, connect, sender } = await withMail(t)
   const worker = await connect('celery', { product: 'py-amqp' })
   await worker.consume('mail', (message) => {
@@ -167,11 +202,17 @@ test('direct reply-to is no blind spot, and a library that acks early is one unt
   sender.sendToQueue('mail', Buffer.from('a'), { replyTo: 'amq.rabbitmq.reply-to' })
   await until('the reply has come', () => replies.length === 1)
 
-  const error = await refusalOf(cluster.drained())
+  const trust = [{ queue: 'mail' }]
+  const except = [{ queue: 'amq.rabbitmq.reply-to' }]
+  const refusal = await refusalOf(cluster.drained({ trust }))
+  assert.deepEqual(spotsOf(refusal), [{ kind: 'autoAck', clientId: 'test', ...except[0], vhost: '/' }])
+  assert.match(refusal.message, /use a reply queue.* except: \[{ queue: 'amq.rabbitmq.reply-to' }\]/)
+
+  const error = await refusalOf(cluster.drained({ except }))
   assert.deepEqual(spotsOf(error), [{ kind: 'earlyAck', clientId: 'celery', ...MAIL }])
   assert.match(error.message, /task_acks_late=True.* trust: \[{ queue: 'mail' }\]/)
-  await refusalOf(cluster.drained({ trust: [{ queue: 'mail', vhost: 'shop' }] }))
-  await cluster.drained({ trust: [{ queue: 'mail' }] })
+  await refusalOf(cluster.drained({ except, trust: [{ queue: 'mail', vhost: 'shop' }] }))
+  await cluster.drained({ except, trust })
 })
 
 test('an exchange stands for the queues behind it, whose names may be generated', async (t) => {

@@ -168,7 +168,7 @@ export interface Link {
   /** Null unless the brokers run in this tab. */
   faults?(): import('../cluster/faults.js').Faults | null
   /** The workers of jobs in this tab that are not closed, with the names of their queues. */
-  jobWorkers?: Map<object, string>
+  jobWorkers?: import('../messages.js').JobWorkers
   /** The sum of `advanceTime` since the last reset. */
   aheadMs?: number
   /** Is called after `access` was set. */

@@ -67,6 +67,7 @@ export class JobWorker {
   /** @type {Set<string>} */
   #warnings = new Set()
   #unlisten
+  #forWaits = { abortedJobs: () => [...this.#running].filter(({ isAborted }) => isAborted).map(({ id }) => id) }
 
   /**
    * @param {import('../messages.js').JobsLink} link
@@ -112,12 +113,12 @@ export class JobWorker {
       this.#failures.close()
       closed()
     }
-    link.workers?.set(this, `jobs.${name}`)
+    link.workers?.set(this.#forWaits, `jobs.${name}`)
     if (options.signal?.aborted) close()
   }
 
   close() {
-    this.#link.workers?.delete(this)
+    this.#link.workers?.delete(this.#forWaits)
     this.#closing ??= new Promise((resolve) =>
       this.#running.size > 0 ? (this.#onIdle = () => resolve(null)) : resolve(null),
     )

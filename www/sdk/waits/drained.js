@@ -4,7 +4,7 @@ import { checkLocalReaders, checkRemoteReaders } from './groupless.js'
 import { checkGroup } from './members.js'
 import { checkNonMembers, checkStandaloneGroup } from './non-members.js'
 import { hasTarget, isSelected } from './options.js'
-import { checkQueue, hasHadReader, isExcepted, queueName } from './queues.js'
+import { checkAbortedJobs, checkQueue, hasHadReader, isExcepted, queueName } from './queues.js'
 import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
 
 /** @import { Options } from './options.js' */
@@ -16,7 +16,7 @@ import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
  * @typedef {object} LocalClients
  * @property {string} host their host, as the brokers see it
  * @property {ReturnType<typeof import('../kafka/index.js').localReaders>} readers
- * @property {Map<object, string>} jobWorkers with the names of their queues, which count even while they are connecting
+ * @property {import('../messages.js').JobWorkers} jobWorkers their queues count even while they are connecting
  */
 
 /**
@@ -26,6 +26,7 @@ import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
  */
 export function checkDrained(poll, local) {
   const { options } = poll
+  checkAbortedJobs(poll, local.jobWorkers)
   if (options.group) return checkNamedGroup(poll, options.group)
   if (hasTarget(options)) return checkNamedQueues(poll)
 

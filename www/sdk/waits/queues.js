@@ -2,7 +2,7 @@
 // those of jobs.
 import { cure } from './findings.js'
 import { earlyAckOf, isCeleryControlQueue, manualAckAdvice } from './libraries.js'
-import { isSelected } from './options.js'
+import { hasTarget, isSelected } from './options.js'
 import { lagReason, workByPartition } from './partitions.js'
 
 /** @import { Options } from './options.js' */
@@ -14,7 +14,9 @@ export const queueName = ({ name, vhost = '/' }) => `queue '${name}'${vhost === 
 
 /** @param {Client} client */
 function clientName({ id, product, protocol, address }) {
-  return id ? `client '${id}'` : `the ${product || protocol} client at ${address.split(' -> ')[0]}`
+  return id
+    ? `client '${id}'`
+    : `the ${product.replace(/ client$/i, '') || protocol} client at ${address.split(' -> ')[0]}`
 }
 
 /** The names of queues and clients that the server or a library has made up. They differ in the next run. */
@@ -24,10 +26,17 @@ const GENERATED = /^(amq\.gen-|stomp-subscription-|subscription:|temp-queue:|ID:
 const clientSelector = (client) => (client?.id && !GENERATED.test(client.id) ? { clientId: client.id } : undefined)
 
 /**
+ * Each channel has its own queue for direct reply-to. Selectors name them all, as their consumers do.
+ * @param {Queue} queue
+ */
+const selectorName = ({ name, isForReplies }) => (isForReplies ? 'amq.rabbitmq.reply-to' : name)
+
+/**
  * @param {Queue} queue
  * @param {Client} [client]
  */
-const selectorOf = ({ name }, client) => (GENERATED.test(name) ? clientSelector(client) : { queue: name })
+const selectorOf = (queue, client) =>
+  GENERATED.test(queue.name) ? clientSelector(client) : { queue: selectorName(queue) }
 
 /**
  * True if a client has cancelled a consumer or called `get`. It may be shutting down or reconnecting, or may subscribe
@@ -41,7 +50,7 @@ export const hasHadReader = ({ lastReader }) => lastReader !== null && !lastRead
  * @param {Queue} queue
  * @param {Client} client
  */
-export const subjectOf = ({ name, vhost }, client) => ({ queue: name, vhost, clientId: client.id })
+export const subjectOf = (queue, client) => ({ queue: selectorName(queue), vhost: queue.vhost, clientId: client.id })
 
 /**
  * True if the option `except` names a queue, or all its consumers.
@@ -67,6 +76,21 @@ export function checkQueue(poll, queue, remark = '') {
 
   const { client } = queue.consumers.at(0) ?? queue.lastReader ?? {}
   for (const reason of messagesLeft(poll, queue)) findings.addWork(reason + remark, selectorOf(queue, client))
+}
+
+/**
+ * Finds this thread's handlers that still run after their job has timed out or was cancelled. No queue shows them.
+ * @param {Poll} poll
+ * @param {import('../messages.js').JobWorkers} workers
+ */
+export function checkAbortedJobs({ findings, options }, workers) {
+  for (const [worker, queue] of workers) {
+    if ((hasTarget(options) && options.queue !== queue) || isSelected(options.except, { queue, vhost: '/' })) continue
+    for (const id of worker.abortedJobs()) {
+      findings.addWork(`the handler of job '${id}' has not finished`, { queue })
+      findings.hasLocalWork = true
+    }
+  }
 }
 
 /**
@@ -110,8 +134,7 @@ function messagesLeft(poll, queue) {
  * @param {Queue} queue
  */
 function checkAcks({ findings, options }, queue) {
-  // Direct reply-to has only automatic acks, and the caller waits for its reply anyway.
-  if (queue.isForReplies || isCeleryControlQueue(queue.name)) return
+  if (isCeleryControlQueue(queue.name)) return
   const name = queueName(queue)
   const isRelevant = (/** @type {{ client: Client }} */ { client }) =>
     !client.isShovel && !isSelected(options.except, subjectOf(queue, client))
@@ -121,9 +144,14 @@ function checkAcks({ findings, options }, queue) {
     if (!hasAutoAcked) continue
     // A wait can't leave out the queue that it names.
     const selector = options.queue ? clientSelector(client) : selectorOf(queue, client)
+    const advice = queue.isForReplies
+      ? 'Direct reply-to has no other acks, so use a reply queue'
+      : manualAckAdvice(client.protocol)
+    const header =
+      !selector && client.protocol.startsWith('STOMP') ? " In STOMP, that is CONNECT's header client-id." : ''
     const message =
       `drained can't see when ${clientName(client)} has finished a message of ${name}, because it uses automatic acks. ` +
-      `${manualAckAdvice(client.protocol)}. If it is the test's own consumer, ${cure('except', selector)}.`
+      `${advice}. If it is the test's own consumer, ${cure('except', selector)}.${header}`
     findings.addBlindSpot({ kind: 'autoAck', message, ...subjectOf(queue, client) })
   }
 

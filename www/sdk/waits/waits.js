@@ -45,7 +45,7 @@ export class Waits {
   /**
    * @param {Owner & { clientHost: () => string }} owner `clientHost` names this thread's clients to the brokers
    * @param {AbortSignal} closed
-   * @param {Map<object, string>} jobWorkers this tab's job workers, with the names of their queues
+   * @param {import('../messages.js').JobWorkers} jobWorkers this tab's
    */
   constructor(owner, closed, jobWorkers) {
     this.#cluster = { owner, closed, history: new History() }

@@ -112,12 +112,17 @@ impl Login {
         let rights = Rights::of(&user, password, self.port_users.as_ref(), queues);
         let rights = rights.ok_or_else(|| format!("Access refused for user '{user}'"))?;
         let vhost = frame.text("host").unwrap_or_else(|| "/".into());
+        // RabbitMQ ignores this header. Without it, a test's wait could not name the client.
+        let name = frame
+            .text("client-id")
+            .map(|id| ("connection_name", Value::text(&id)));
+        let product = ("product", Value::text("STOMP client"));
         let client = Client {
             vhost: vhost.as_str().into(),
             user: user.into(),
             name: self.name.clone(),
             protocol: Some(version.protocol()),
-            properties: Table::from_iter([("product", Value::text("STOMP client"))]),
+            properties: Table::from_iter([product].into_iter().chain(name)),
             is_checked: rights == Rights::ByPermissions,
         };
         queues
