@@ -63,7 +63,7 @@ use sessions::Sessions;
 
 pub use context::{Conn, Context, MissingTopic, Requester};
 pub use key::share_key;
-pub use progress::{ShareProgress, share_progress};
+pub use progress::{ShareProgress, Unfinished, share_progress, unfinished_shares};
 
 /// The pause before a failed request to another part of the cluster is repeated.
 const RETRY: Duration = Duration::from_millis(100);
@@ -84,6 +84,8 @@ pub struct Shares {
     /// The groups with a partition that was loaded with newer configs than the others have.
     mixed_configs: SortedSet<String>,
     next_deadline: Option<Instant>,
+    /// The partitions that were unloaded with delivered records unfinished.
+    left_behind: SortedMap<ShareKey, Unfinished>,
 }
 
 /// A partition that a share group reads: its records' states, its cache and its requests in flight.
@@ -417,6 +419,7 @@ impl Shares {
             && !shared.is_reading
             && !self.schedule.is_fetched(&key.group, key.log)
         {
+            self.note_left_behind(key);
             self.unload(key);
             return None;
         }

@@ -2,9 +2,12 @@
 
 use serde::Serialize;
 
-use tabmq_base::types::LogId;
+use tabmq_base::types::{LeaderEpoch, LogId};
 
-use super::Shares;
+use super::{PartitionEntry, ShareKey, Shares};
+
+/// Beyond this many unloaded partitions with unfinished records, all are forgotten.
+const LEFT_BEHIND_MAX: usize = 10_000;
 
 /// The progress of one share group in one partition.
 #[derive(Debug, Clone, Serialize)]
@@ -39,4 +42,52 @@ pub fn share_progress(shares: &Shares) -> impl Iterator<Item = (LogId, ShareProg
         };
         Some((key.log, progress))
     })
+}
+
+/// A share group has got records of a partition, and has not finished them all.
+#[derive(Debug, Clone, Copy)]
+pub struct Unfinished {
+    /// The leader's epoch. In a later one, another leader may have seen them finished.
+    pub epoch: LeaderEpoch,
+    /// The first offset that was never delivered.
+    pub end: i64,
+}
+
+impl PartitionEntry {
+    fn unfinished(&self) -> Option<Unfinished> {
+        let records = self.records.as_ref()?;
+        (records.end() > records.start()).then_some(Unfinished {
+            epoch: self.epoch,
+            end: records.end(),
+        })
+    }
+}
+
+impl Shares {
+    /// Before a partition is unloaded because its last member has gone.
+    pub(super) fn note_left_behind(&mut self, key: &ShareKey) {
+        if self.left_behind.len() >= LEFT_BEHIND_MAX {
+            self.left_behind.clear();
+        }
+        match self
+            .partitions
+            .get(key)
+            .and_then(PartitionEntry::unfinished)
+        {
+            Some(unfinished) => self.left_behind.insert(key.clone(), unfinished),
+            None => self.left_behind.remove(key),
+        };
+    }
+}
+
+/// The logs and groups with unfinished records, including those whose members have all gone.
+pub fn unfinished_shares(shares: &Shares) -> impl Iterator<Item = (LogId, &str, Unfinished)> {
+    let loaded = shares
+        .partitions
+        .iter()
+        .filter_map(|(key, shared)| Some((key, shared.unfinished()?)));
+    let left = shares.left_behind.iter().map(|(key, it)| (key, *it));
+    loaded
+        .chain(left)
+        .map(|(key, it)| (key.log, key.group.as_str(), it))
 }

@@ -136,6 +136,91 @@ test('drained waits for a reader that starts again after a crash', async (t) => 
   assert.deepEqual({ crashes, handled }, { crashes: 1, handled: 1 })
 })
 
+test('a record that a member skips by joining again at the end is unfinished, until its group is deleted', async (t) => {
+  const { cluster, brokers, send } = await withOrders(t)
+  await join(t, brokers, 'audit')
+  const retry = { retries: 0, initialRetryTime: 10 }
+  const consumer = kafkajs(brokers, { clientId: 'kafkajs' }).consumer({
+    groupId: 'billing',
+    maxWaitTimeInMs: 100,
+    retry,
+  })
+  defer(t, () => consumer.disconnect())
+  let joins = 0
+  consumer.on(consumer.events.GROUP_JOIN, () => joins++)
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run({ eachMessage: () => Promise.reject(new Error('The database is down')) })
+  await Promise.all(['audit', 'billing'].map((group) => cluster.waitFor({ group })))
+
+  await send('a')
+  await until('it has joined again', () => joins === 2)
+  await cluster.waitFor({ group: 'billing' })
+  await outlasts(
+    (limit) => cluster.drained(limit),
+    /ms: group 'billing' has not committed its records .*fromBeginning: true.* except: \[{ group: 'billing' }\]$/,
+  )
+  await cluster.drained({ except: [{ group: 'billing' }] })
+
+  await consumer.disconnect()
+  await cluster.kafka().admin().deleteGroups(['billing'])
+  await join(t, brokers, 'billing')
+  await cluster.drained()
+})
+
+test('a reader that has crashed is unfinished, until it is stopped or the cluster is reset', async (t) => {
+  const { cluster, send } = await withOrders(t)
+  const kafka = cluster.kafka({ clientId: 'audit', logLevel: 0 })
+  const retry = { retries: 0, restartOnFailure: async () => false }
+
+  for (const keepDefinitions of [undefined, false, true]) {
+    const consumer = kafka.consumer({ topic: 'orders', retry })
+    const crashed = new Promise((resolve) => consumer.on(consumer.events.CRASH, resolve))
+    await consumer.run({ eachMessage: () => Promise.reject(new Error('No database')) })
+    await send('a')
+    await crashed
+    await outlasts((limit) => cluster.drained(limit), /'audit' has crashed .*No database.* \[{ clientId: 'audit' }\]$/)
+    await cluster.drained({ except: [{ clientId: 'audit' }] })
+    await (keepDefinitions === undefined ? consumer.disconnect() : cluster.reset({ keepDefinitions }))
+    await cluster.drained()
+  }
+})
+
+test('a table that has failed is unfinished until it is closed, unless its topic is missing', async (t) => {
+  const { cluster, producer } = await withOrders(t)
+  const kafka = cluster.kafka({ clientId: 'prices', logLevel: 0 })
+  await assert.rejects(kafka.table({ topic: 'missing' }).ready, { type: 'UNKNOWN_TOPIC_OR_PARTITION' })
+  await cluster.drained()
+
+  await producer.send({ topic: 'orders', messages: [{ key: 'tea', value: '1' }] })
+  const fault = cluster.injectFault({ api: 'Fetch', error: 'TOPIC_AUTHORIZATION_FAILED', count: 'always' })
+  const table = kafka.table({ topic: 'orders' })
+  await assert.rejects(table.ready, { type: 'TOPIC_AUTHORIZATION_FAILED' })
+  fault.clear()
+  await outlasts((limit) => cluster.drained(limit), /ms: client 'prices' has crashed while reading 'orders'/)
+  await table.close()
+  await cluster.drained()
+})
+
+test('a share consumer that has left is missed only if it had not finished what it got', async (t) => {
+  const { cluster, send } = await withOrders(t)
+  for (const [groupId, isFailing] of Object.entries({ audit: false, billing: true })) {
+    const consumer = cluster.kafka({ logLevel: 0 }).shareConsumer({ groupId })
+    defer(t, () => consumer.disconnect())
+    let calls = 0
+    await consumer.subscribe({ topic: 'orders' })
+    await consumer.run({ eachMessage: async () => void (calls++, assert.ok(!isFailing)) })
+    await cluster.waitFor({ group: groupId })
+    await send('a')
+    await until('it has the record', () => calls > 0)
+    await consumer.disconnect()
+  }
+
+  await outlasts((limit) => cluster.drained(limit), /ms: group 'billing' has not finished [^;]*{ group: 'billing' }\]$/)
+  await cluster.drained({ except: [{ group: 'billing' }] })
+  await cluster.reset({ keepDefinitions: true })
+  await cluster.drained()
+})
+
 test('after drained, a table and its listeners have all records, and none from before a reset', async (t) => {
   const { cluster, producer } = await withOrders(t, ['orders:2'])
   const table = cluster.kafka({ logLevel: 0 }).table({ topic: 'orders' })

@@ -72,14 +72,14 @@ test("an admin's look at the offsets is not taken for the start of a consumer", 
   await cluster.drained()
 })
 
-test('a consumer that loses its first commit with its membership, and begins at the end again, is drained', async (t) => {
+test('a consumer that loses its first commit with its membership, and begins at the end again, is not drained', async (t) => {
   const cluster = await open(t, { ...ONE_BROKER, topics: ['orders'] })
   const billing = await join(t, await cluster.listen(), 'billing')
   await cluster.waitFor({ group: 'billing' })
   const fault = cluster.injectFault({ api: 'OffsetCommit', error: 'UNKNOWN_MEMBER_ID' })
   await sendTo(cluster.kafka().producer(), 'orders', 'a')
   await fault.fired()
-  await cluster.drained()
+  await outlasts((limit) => cluster.drained(limit), /'billing' has not committed its records .*fromBeginning: true/)
   assert.deepEqual(billing.got, ['a'])
 })
 

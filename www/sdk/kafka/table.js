@@ -11,7 +11,7 @@ import {
 } from '../base/index.js'
 import { closingForMany, nextTask, sleep, within } from '../platform/index.js'
 import { Admin, topicIdOf } from './admin/index.js'
-import { Consumer, decoder, localReaders } from './consumer/index.js'
+import { Consumer, decoder, listAsCrashed, localReaders } from './consumer/index.js'
 
 /**
  * The longest pause between two polls of the consumer's positions, in ms. Polling is needed because no event reports
@@ -58,6 +58,9 @@ export class Table {
   #log
   #ending = closingForMany()
   #unlisten
+  #asReader
+  /** @type {(() => void) | undefined} */
+  #unlistCrashed
   /** @type {Map<string, unknown>} */
   #rows = new Map()
   /** @type {Set<{ listener: (snapshot: Snapshot) => void }>} */
@@ -107,6 +110,7 @@ export class Table {
       follows: (topicId) => this.#shows(topicId ?? null),
       position: (partition) => (this.#reader ? Consumer.position(this.#reader.consumer, this.#topic, partition) : -1),
     }
+    this.#asReader = asReader
     localReaders(shared.closed).add(asReader)
 
     const onAbort = () => this.#end(signal?.reason)
@@ -146,6 +150,7 @@ export class Table {
   }
 
   async close() {
+    this.#unlistCrashed?.()
     this.#end(new KafkaJSNonRetriableError('The table is closed'))
     await this.#reader?.consumer.stop()
   }
@@ -233,6 +238,8 @@ export class Table {
     })
 
     const onReaderError = (/** @type {Error & { type?: string, retriable?: boolean }} */ error) => {
+      // The table answers for its consumer's crash.
+      consumer.stop().catch(() => {})
       if (this.#isReady && (isMissing(error) || error.retriable)) ending.abort(error)
       else if (!ending.signal.aborted) this.#fail(error)
     }
@@ -320,6 +327,7 @@ export class Table {
     if (this.#ending.signal.aborted) return
     this.#error = error
     this.#end(error)
+    this.#unlistCrashed = listAsCrashed(this.#shared, this.#asReader, error)
     this.#changed()
   }
 

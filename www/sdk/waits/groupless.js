@@ -16,7 +16,7 @@ import { lagReason, workByPartition } from './partitions.js'
  */
 export function checkLocalReaders(poll, local) {
   const { logs, findings, options } = poll
-  for (const { clientId, topic, readCommitted, follows, position } of local.readers) {
+  for (const { clientId, topic, readCommitted, follows, position, crash } of local.readers) {
     if (isSelected(options.except, { clientId })) continue
 
     const name = `client '${clientId}'`
@@ -24,7 +24,11 @@ export function checkLocalReaders(poll, local) {
       ? workByPartition(poll, name, [topic], ({ log, index }) =>
           lagReason(logs.lag(log, position(index), readCommitted)),
         )
-      : [`${name} has not caught up with '${topic}'`]
+      : [
+          crash
+            ? `${name} has crashed while reading '${topic}' (${crash.message})`
+            : `${name} has not caught up with '${topic}'`,
+        ]
     if (reasons.length === 0) continue
 
     const selector = selectorOf(poll, local, clientId, topic)

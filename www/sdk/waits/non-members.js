@@ -88,6 +88,13 @@ export function checkNonMembers(poll) {
     for (const reason of reasonsByPartition(poll, `group '${group}'`, topics, check))
       findings.addWork(reason + (hasJoined ? MAY_COME_BACK : ''), { group })
   }
+
+  for (const { topic, index, log } of logs.partitions())
+    for (const group of log.unfinishedShares ?? []) {
+      if (groups.get(group)?.members.length !== 0 || isSelected(options.except, { group })) continue
+      const reason = `group '${group}' has not finished its records of partition ${index} of '${topic}'`
+      findings.addWork(reason + MAY_COME_BACK, { group })
+    }
 }
 
 /**

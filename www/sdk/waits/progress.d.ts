@@ -84,6 +84,8 @@ export interface Log {
   groupless?: Reader[]
   /** The state of each share group that reads the partition. See src/kafka/share/progress.rs. */
   shares: { group: string; start: number; hasBegun: boolean; readCommitted: boolean; members: string[] }[]
+  /** The share groups that have got records and not finished them, even if their members have gone. */
+  unfinishedShares?: string[]
 }
 
 /** A connection that has fetched a partition. A closed one is listed only if it got records. */
@@ -155,6 +157,8 @@ export interface GroupClient {
   hasAskedAsConsumer: boolean
   /** True if it has committed without being a member. */
   hasCommitted: boolean
+  /** When it first joined. Null if it has not joined since the group or its offsets were deleted. */
+  memberSince: number | null
   /** The time at which the client asked to leave the group. Null for a member that was removed, or has crashed. */
   leftAt: number | null
   isConnected: boolean

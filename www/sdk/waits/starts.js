@@ -5,7 +5,7 @@ import { oncePer } from './once.js'
 
 /** @import { Peers } from './groups.js' */
 /** @import { Partition } from './logs.js' */
-/** @import { Commit, Group, Log, Reader } from './progress.js' */
+/** @import { Commit, Group, GroupClient, Log, Reader } from './progress.js' */
 /** @import { Poll } from './waits.js' */
 
 /**
@@ -32,6 +32,14 @@ export function unfinishedWithoutCommit(poll, group, partition) {
   const reason = notYetFetched(peers)
   if (reason) return reason
 
+  if (log.readers.some((reader) => hasLeftRecords(poll, group, partition, reader))) {
+    poll.findings.advice.add(
+      'A consumer without a commit that joins again at the end skips its records, so let it start at the earliest ' +
+        'offset (fromBeginning: true)',
+    )
+    return 'has not committed its records of'
+  }
+
   const idleStart = startOfIdlePeers(peers, partition, poll)
   if (idleStart !== undefined) {
     history.noteStart(group, partition, { memberId: owner.id, offset: idleStart, leaderEpoch: log.epoch })
@@ -39,6 +47,29 @@ export function unfinishedWithoutCommit(poll, group, partition) {
   }
 
   return `has no commit and a lag of ${knownStart ? lagFrom(knownStart.offset) : `up to ${lagFrom(0)}`} in`
+}
+
+/**
+ * True if a reader got records for a group without a commit, before that group's last rebalance.
+ * @param {Poll} poll
+ * @param {Group} group
+ * @param {Partition} partition
+ * @param {Reader} reader
+ */
+function hasLeftRecords({ logs, groups }, group, partition, reader) {
+  const { clientId, lastDelivery, isOpen } = reader
+  if (!lastDelivery || lastDelivery.at > group.dates.changedAt) return false
+
+  const clients = groups
+    .groupsUsedBy(partition, clientId)
+    .filter(({ memberSince }) => memberSince !== null && memberSince <= lastDelivery.at)
+  const mayHaveCommitted = (/** @type {GroupClient} */ client) => {
+    const commit = groups.commitOf(client.group, partition)
+    const endedAt = client.leftAt ?? (groups.get(client.group)?.dates.changedAt || Infinity)
+    return commit && mayBelongTo(commit, reader) && (isOpen || endedAt >= lastDelivery.at)
+  }
+  if (!clients.some((client) => client.group === group.name) || clients.some(mayHaveCommitted)) return false
+  return logs.lagOf(partition.log, beginOf(reader), clientId) > 0
 }
 
 /**

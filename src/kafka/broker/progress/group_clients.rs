@@ -39,6 +39,8 @@ struct GroupClient {
     used_at: Instant,
     /// False if it has never joined, or has since committed without being a member.
     has_joined: bool,
+    /// When it first joined, since the group or its offsets were last deleted.
+    member_since: Option<Instant>,
     /// When it said that it leaves. A member that was removed has not said so, and will join again.
     left_at: Option<Instant>,
     /// True if it has asked for stable offsets (KIP-447). The consumers of Java and librdkafka do
@@ -61,6 +63,7 @@ pub(super) struct GroupClientReport {
     has_asked_as_consumer: bool,
     has_committed: bool,
     used_at: u64,
+    member_since: Option<u64>,
     left_at: Option<u64>,
     topics: Vec<TopicReport>,
 }
@@ -73,8 +76,9 @@ struct TopicReport {
 }
 
 impl GroupClient {
-    fn join(&mut self, conn: Conn) {
-        self.conn = conn;
+    fn join(&mut self, sender: &Sender) {
+        self.conn = sender.conn;
+        self.member_since.get_or_insert(sender.date);
         self.has_joined = true;
         self.left_at = None;
     }
@@ -131,6 +135,7 @@ impl GroupClients {
             conn: sender.conn,
             used_at: sender.date,
             has_joined: false,
+            member_since: None,
             left_at: None,
             has_asked_as_consumer: false,
             has_committed: false,
@@ -153,6 +158,13 @@ impl GroupClients {
             client.has_asked_as_consumer = true;
         }
         client
+    }
+
+    /// A group whose commits are deleted no longer shows which of its records it has finished.
+    fn forget_membership(&mut self, group: &str) {
+        for (_, client) in self.all.iter_mut().filter(|(key, _)| key.group == group) {
+            client.member_since = None;
+        }
     }
 
     pub(super) fn reset(&mut self, connections: &Connections) {
@@ -192,6 +204,7 @@ impl GroupClients {
                 has_joined: client.has_joined,
                 has_asked_as_consumer: client.has_asked_as_consumer,
                 has_committed: client.has_committed,
+                member_since: client.member_since.map(|date| date.0),
                 left_at: client.left_at.map(|date| date.0),
                 topics: topics.collect(),
             }
@@ -219,13 +232,19 @@ impl Broker {
         let is_own = self.connections.is_own_client(conn);
 
         match request {
-            Request::JoinGroup(join) => clients.entry(&join.group_id, sender).join(conn),
+            Request::JoinGroup(join) => clients.entry(&join.group_id, sender).join(sender),
             Request::LeaveGroup(leave) => {
                 clients.entry(&leave.group_id, sender).left_at = Some(date)
             }
+            Request::DeleteGroups(delete) => {
+                for group in &delete.groups_names {
+                    clients.forget_membership(group);
+                }
+            }
+            Request::OffsetDelete(delete) => clients.forget_membership(&delete.group_id),
             // A member joins with epoch 0, and leaves with a negative one (KIP-848).
             Request::ConsumerGroupHeartbeat(heartbeat) => match heartbeat.member_epoch {
-                0 => clients.entry(&heartbeat.group_id, sender).join(conn),
+                0 => clients.entry(&heartbeat.group_id, sender).join(sender),
                 ..0 => clients.entry(&heartbeat.group_id, sender).left_at = Some(date),
                 _ => {}
             },

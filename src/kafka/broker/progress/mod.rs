@@ -23,7 +23,7 @@ use tabmq_coordinator::{GroupDates, GroupProgress, group_progress};
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::Request;
 use tabmq_replica::Trimming;
-use tabmq_share::{ShareProgress, share_progress};
+use tabmq_share::{ShareProgress, share_progress, unfinished_shares};
 
 use super::{Broker, Input};
 use group_clients::{GroupClientReport, GroupClients};
@@ -124,6 +124,8 @@ struct Log {
     readers: Vec<ReaderReport>,
     groupless: Vec<ReaderReport>,
     shares: Vec<ShareProgress>,
+    /// The share groups that have got records and not finished them.
+    unfinished_shares: Vec<String>,
 }
 
 /// Runs a turn of the broker, and reports its progress. A probe that needs storage has its result
@@ -248,6 +250,7 @@ impl Broker {
                 readers: Vec::new(),
                 groupless: Vec::new(),
                 shares: Vec::new(),
+                unfinished_shares: Vec::new(),
             };
             logs.insert(id, report);
         }
@@ -266,6 +269,14 @@ impl Broker {
         for (id, share) in share_progress(&self.shares) {
             if let Some(log) = logs.get_mut(&id) {
                 log.shares.push(share);
+            }
+        }
+        for (id, group, unfinished) in unfinished_shares(&self.shares) {
+            if let Some(log) = logs.get_mut(&id)
+                && log.epoch == unfinished.epoch.0
+                && log.start < unfinished.end
+            {
+                log.unfinished_shares.push(group.to_owned());
             }
         }
 

@@ -34,7 +34,7 @@ import { decoder } from './decoding.js'
 import { EVENTS } from './events.js'
 import { Handlers } from './handlers.js'
 import { RunLifecycle } from './lifecycle.js'
-import { localReaders } from './local-readers.js'
+import { listAsCrashed, localReaders } from './local-readers.js'
 import { Failures } from './on-failure.js'
 import { ConsumerRun } from './run.js'
 import { beginnings, checkFrom, isFromStart } from './start-offsets.js'
@@ -190,7 +190,14 @@ export class Consumer {
       follows: (topicId) => topicId === undefined || topicId === this.#runs.current?.topicId(topic),
       position: (partition) => Consumer.position(this, topic, partition),
     }
-    return (/** @type {boolean} */ isActive) => void (isActive ? readers.add(reader) : readers.delete(reader))
+    /** @type {(() => void) | undefined} */
+    let unlistCrashed
+    return (/** @type {boolean} */ isActive, /** @type {Error | undefined} */ crash) => {
+      unlistCrashed?.()
+      if (isActive) return void readers.add(reader)
+      readers.delete(reader)
+      if (crash) unlistCrashed = listAsCrashed(this.#shared, reader, crash)
+    }
   }
 
   /** Does nothing: connections open when they are needed. Programs for kafkajs call this first. */

@@ -34,7 +34,8 @@ export const startedLate = (timeoutText, lastError) =>
  * @typedef {Object} Parts
  * @property {(options: Options, crashed: (error: any) => void, isRestart: boolean) => Run} make makes a run; it calls
  *   `crashed` when it can't continue
- * @property {(isActive: boolean) => void} [onActive] gets true with each run, and false when no restart follows one
+ * @property {(isActive: boolean, crash?: Error) => void} [onActive] gets true with each run, and false when no restart
+ *   follows one; `crash` is the error, unless the program has stopped the consumer
  * @property {string | undefined} groupId
  * @property {ReturnType<typeof import('../common/retry.js').retryOptions>} retry
  * @property {number} patience how long a run may take to get its first assignment, in ms
@@ -189,7 +190,7 @@ export class RunLifecycle {
     events.emit(EVENTS.CRASH, { error, groupId, restart: restarts() })
     if (!restarts()) {
       this.#mayRestart = false
-      return this.#parts.onActive?.(this.current !== null)
+      return this.#parts.onActive?.(this.current !== null, this.#stopCount === stops ? error : undefined)
     }
 
     const pause = run.owedPause ? retry.initialRetryTime : (error.retryTime ?? retry.initialRetryTime)

@@ -9,6 +9,7 @@
  * @property {(topicId: string | undefined) => boolean} follows false while it has yet to adapt to the topic with this
  *   id, or to the topic's absence
  * @property {(partition: number) => number} position the offset below which it has finished all records, or -1
+ * @property {Error} [crash] the error that has ended it
  */
 
 /** @type {WeakMap<AbortSignal, Set<LocalReader>>} */
@@ -22,4 +23,25 @@ export function localReaders(closed) {
   const readers = byCluster.get(closed) ?? new Set()
   byCluster.set(closed, readers)
   return readers
+}
+
+/**
+ * Lists a reader that an error has ended, until a reset deletes the records that it has left. Returns a function that
+ * takes it off the list earlier.
+ * @param {import('../kafka.js').Shared} shared
+ * @param {LocalReader} reader
+ * @param {Error & { type?: string }} crash
+ */
+export function listAsCrashed({ closed, watch }, reader, crash) {
+  if (closed.aborted || crash.type === 'UNKNOWN_TOPIC_OR_PARTITION') return undefined
+
+  const crashed = { ...reader, follows: () => false, crash }
+  const unlist = () => {
+    if (localReaders(closed).delete(crashed)) unwatch?.()
+  }
+  const unwatch = watch?.(({ type, topic }) => {
+    if (topic === reader.topic && (type === 'topicDeleted' || type === 'topicEmptied')) unlist()
+  })
+  localReaders(closed).add(crashed)
+  return unlist
 }
