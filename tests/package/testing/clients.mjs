@@ -115,7 +115,6 @@ export const CLIENTS = {
     open: withStompjs('rabbitmq', '/amq/queue/'),
     refused,
     rejected: /Message rejected/,
-    hasNoName: true,
   },
   'stompjs at ActiveMQ': { open: withStompjs('activemq', '/queue/'), refused, rejected: refused },
   'activemq-client': { open: withActiveMqClient, refused, rejected: /ResourceAllocationException/, needsJava: true },

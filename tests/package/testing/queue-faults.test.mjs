@@ -32,7 +32,7 @@ async function assertLate(work) {
   return result
 }
 
-for (const [title, { open: connect, refused, rejected, hasNoName, needsJava }] of Object.entries(CLIENTS))
+for (const [title, { open: connect, refused, rejected, needsJava }] of Object.entries(CLIENTS))
   test(`${title} meets each fault`, { timeout: 180_000, skip: needsJava && lacksJava() }, async (t) => {
     const server = await start(t)
     const { cluster, queues, counts } = server
@@ -41,7 +41,7 @@ for (const [title, { open: connect, refused, rejected, hasNoName, needsJava }] o
 
     const refusal = cluster.injectFault({ api: 'connect', error: 'REJECTED' })
     await assert.rejects(next(), refused)
-    assert.deepEqual((await refusal.fired()).hits, [{ broker: -1, clientId: hasNoName ? '' : 'app-1' }])
+    assert.deepEqual((await refusal.fired()).hits, [{ broker: -1, clientId: 'app-1' }])
     cluster.injectFault({ api: 'connect', delayMs: DELAY_MS })
     let app = await assertLate(next)
 
