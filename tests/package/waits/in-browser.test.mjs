@@ -90,3 +90,21 @@ test('the consumer of a joined tab commits at once for drained', { timeout: 60_0
   }, '/sdk/index.js')
   assert.deepEqual(outcome, { role: 'joined', handled: 11 })
 })
+
+test('drained asks the table of another handle in its tab', async (t) => {
+  const site = await startSite(t)
+  const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
+  const outcome = await page.evaluate(async (url) => {
+    const { createCluster } = await import(url)
+    const cluster = await createCluster({ name: 'album', topics: ['photos'] })
+    const table = (await createCluster({ name: 'album' })).kafka().table({ topic: 'photos' })
+    await table.ready
+    await cluster
+      .kafka()
+      .producer()
+      .send({ topic: 'photos', messages: [{ key: 'cat', value: '1' }] })
+    await table.sync()
+    return cluster.drained()
+  }, '/sdk/index.js')
+  assert.deepEqual(outcome, { blindSpots: [] })
+})

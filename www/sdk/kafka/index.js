@@ -10,6 +10,8 @@ export {
   PartitionAssigners,
   letterTopicOf,
   localReaders,
+  shareReaders,
+  sharedReaders,
   watchRebalances,
   withPromptCommits,
 } from './consumer/index.js'

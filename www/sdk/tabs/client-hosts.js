@@ -20,3 +20,9 @@ export const workerOn = (host, number) => `${host}/worker-${number}`
  * @param {string} host
  */
 export const tabOf = (host) => (host.startsWith(PREFIX) ? host.slice(PREFIX.length).split('/')[0] : null)
+
+/**
+ * False for the owner of a cluster in memory, because all of those have the same host.
+ * @param {string} host
+ */
+export const isUnique = (host) => host !== hostOf('own')

@@ -30,7 +30,7 @@ import {
 } from '../platform/index.js'
 import { Feed, withMemberPairs } from '../events/index.js'
 import { PortSocket } from '../net/index.js'
-import { BatchReader, Handlers, Kafka, lend, watchRebalances } from '../kafka/index.js'
+import { BatchReader, Handlers, Kafka, lend, shareReaders, watchRebalances } from '../kafka/index.js'
 import { CURRENT, UnfinishedRestores, exportTopic, importTopic, restore, takeSnapshot } from '../files/index.js'
 import { importWaits } from './waits-import.js'
 import { Upstream } from '../outbox/index.js'
@@ -46,11 +46,14 @@ import {
   ensureStartTopics,
   recreateStartTopics,
 } from '../cluster/index.js'
-import { workerOn } from './client-hosts.js'
+import { isUnique, workerOn } from './client-hosts.js'
 import { Ownership } from './ownership.js'
 import { queueLink } from './queue-link.js'
 import { transition, waitForTransitions } from './transitions.js'
 import { WebSocketJoin } from './websocket-join.js'
+
+/** Counts the lent clients of all clusters in this thread, so that each has its own host. */
+let loans = 0
 
 /** @param {import('../index.js').ClusterOptions} [given] */
 export async function createCluster(given = {}) {
@@ -133,7 +136,6 @@ export class ClusterTab {
   /** True from a reset until a restore has succeeded. */ #wasReset = false
   /** True until the end of the task in which `reset` has resolved. */ #hasJustReset = false
   /** Made at the first wait. @type {import('../waits/index.js').Waits | undefined} */ #madeWaits
-  #lent = 0
   #isStored
   #storageKey
   #queueLink
@@ -395,7 +397,7 @@ export class ClusterTab {
   lend() {
     this.closed.throwIfAborted()
     const { host, module } = this.#ownership
-    const worker = workerOn(host, ++this.#lent)
+    const worker = workerOn(host, ++loans)
     return lend({
       end: this.#clientEnd,
       module,
@@ -459,6 +461,7 @@ export class ClusterTab {
   /** A kafkajs-shaped client of this cluster. */
   kafka(options = {}) {
     const end = this.#clientEnd
+    if (isUnique(this.#ownership.host)) shareReaders(this.closed, this.#ownership.host)
     return new Kafka(CURRENT in Object(options) ? avoidingCutOff(end, this.model) : end, options)
   }
 

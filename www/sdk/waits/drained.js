@@ -14,7 +14,7 @@ import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
 /**
  * The clients that run in the thread of the wait.
  * @typedef {object} LocalClients
- * @property {string} host their host, as the brokers see it
+ * @property {string[]} hosts their hosts, as the brokers see them
  * @property {ReturnType<typeof import('../kafka/index.js').localReaders>} readers
  * @property {import('../messages.js').JobWorkers} jobWorkers their queues count even while they are connecting
  */

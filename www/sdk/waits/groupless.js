@@ -1,5 +1,6 @@
 // Checks the Kafka consumers that have no group, including tables. They commit nothing, so only those that run in this
 // thread can say when they have finished.
+import { sharedReaders } from '../kafka/index.js'
 import { cure } from './findings.js'
 import { isRestoreConsumer } from './libraries.js'
 import { nonMembersOf } from './non-members.js'
@@ -8,6 +9,17 @@ import { lagReason, workByPartition } from './partitions.js'
 
 /** @import { LocalClients } from './drained.js' */
 /** @import { Poll } from './waits.js' */
+
+/**
+ * The readers of the wait's handle, and of this thread's other handles and lent clients that the brokers have seen.
+ * @param {Poll} poll
+ * @param {{ host: string, readers: LocalClients['readers'] }} own
+ */
+export function readersOfThread({ logs }, own) {
+  const seen = new Set(logs.partitions().flatMap(({ log }) => log.groupless?.map(({ host }) => host) ?? []))
+  const all = [own, ...sharedReaders().filter(({ host }) => seen.has(host))]
+  return { hosts: all.map(({ host }) => host), readers: new Set(all.flatMap(({ readers }) => [...readers])) }
+}
 
 /**
  * Finds the work of this thread's readers.
@@ -47,7 +59,7 @@ export function checkRemoteReaders(poll, local) {
   for (const partition of logs.partitions()) {
     const { topic, log } = partition
     // Only tabmq's own consumers say that they have no group. Other ones are found by counting.
-    const own = log.groupless?.filter((reader) => reader.isOpen && reader.host !== local.host) ?? []
+    const own = log.groupless?.filter((reader) => reader.isOpen && !local.hosts.includes(reader.host)) ?? []
     const others = log.readers.filter((reader) => reader.software !== 'tabmq' && !isRestoreConsumer(reader))
     const foreign = [...new Set(others.map(({ clientId }) => clientId))].flatMap((clientId) => {
       const { count, standalone } = nonMembersOf(poll, partition, clientId)
@@ -60,7 +72,8 @@ export function checkRemoteReaders(poll, local) {
       const mayCommit = groups.groupsUsedBy(partition, clientId).some(({ hasJoined }) => !hasJoined)
       const message =
         `drained can't see when client '${clientId}' has finished a record of '${topic}', because it reads without a ` +
-        "group. Give it a group id, and commit after each handler. If it is the test's own consumer, " +
+        "group. Give it a group id, and commit after each handler. If it is the test's own consumer, or a table whose " +
+        'sync() you await, ' +
         `${cure('except', selectorOf(poll, local, clientId, topic))}.` +
         (mayCommit ? ` If it commits without joining its group, ${cure('trust', { clientId })}.` : '')
       findings.addBlindSpot({ kind: 'noGroup', message, clientId, topic })

@@ -9,6 +9,7 @@ import { localReaders, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
 import { Findings, blindSpotsText } from './findings.js'
+import { readersOfThread } from './groupless.js'
 import { GracePeriod } from './grace.js'
 import { History } from './history.js'
 import { drainedOptions, waitForOptions } from './options.js'
@@ -67,7 +68,11 @@ export class Waits {
     const { owner, closed } = this.#cluster
     const readers = localReaders(closed)
     /** @param {Poll} poll */
-    const check = (poll) => checkDrained(poll, { host: owner.clientHost(), readers, jobWorkers: this.#jobWorkers })
+    const check = (poll) =>
+      checkDrained(poll, {
+        ...readersOfThread(poll, { host: owner.clientHost(), readers }),
+        jobWorkers: this.#jobWorkers,
+      })
     return withPromptCommits(() => this.#wait({ options, failure: 'The work was not finished', check, hasGrace: true }))
   }
 

@@ -26,6 +26,26 @@ export function localReaders(closed) {
 }
 
 /**
+ * The hosts of this thread's handles and lent clients. A wait learns from the brokers which belong to its cluster.
+ * @type {Map<AbortSignal, string>}
+ */
+const hosts = new Map()
+
+/**
+ * Lets the waits of other handles ask a handle's readers.
+ * @param {AbortSignal} closed stands for the handle
+ * @param {string} host no other handle has it
+ */
+export function shareReaders(closed, host) {
+  if (closed.aborted || hosts.has(closed)) return
+  hosts.set(closed, host)
+  closed.addEventListener('abort', () => hosts.delete(closed), { once: true })
+}
+
+/** The readers that `shareReaders` has shared, with their hosts. */
+export const sharedReaders = () => [...hosts].map(([closed, host]) => ({ host, readers: localReaders(closed) }))
+
+/**
  * Lists a reader that an error has ended, until a reset deletes the records that it has left. Returns a function that
  * takes it off the list earlier.
  * @param {import('../kafka.js').Shared} shared
