@@ -214,7 +214,7 @@ export interface JobsLink {
 /** From the page to the worker that it has lent a client. */
 export type FromLender =
   /** Precedes `hello`, which a shared worker or a service worker can't receive because of its module. */
-  | { type: 'details'; version: number; servers: string[]; wasmUrl?: string; storedAs?: string }
+  | { type: 'details'; version: number; servers: string[]; wasmUrl?: string; storedAs?: string; host?: string }
   | { type: 'hello'; version: number; module: WebAssembly.Module; servers: string[] }
   /** The connection was refused, or its broker is gone. */
   | { type: 'closed'; id: number }

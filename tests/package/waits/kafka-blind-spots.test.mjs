@@ -1,7 +1,7 @@
 // A wait for Kafka's consumers is right, or it rejects. tests/clients/frameworks has the real libraries.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { connectKafka } from '../../../dist/sdk/node.js'
+import { clientOf, connectKafka } from '../../../dist/sdk/node.js'
 import { clientsOf } from '../../../src/api/web/clients.js'
 import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
 import { ONE_BROKER } from '../amqp/tools.mjs'
@@ -93,6 +93,31 @@ test("drained waits for the handlers of this thread's readers, also after each k
   await reader.consumer.disconnect()
   await send('b')
   await cluster.drained()
+})
+
+test('drained asks the readers of a client that is lent to its own thread, and not those of another cluster', async (t) => {
+  const shop = await withOrders(t)
+  const other = await withOrders(t)
+  const readers = []
+  for (const { cluster, send } of [shop, other]) {
+    const loan = cluster.lend()
+    defer(t, () => loan.end())
+    const reader = await readAlone(t, (await clientOf(loan.port)).kafka({ clientId: 'audit' }))
+    readers.push(reader)
+    reader.close()
+    await send('a')
+  }
+
+  await until('the brokers have seen its fetch', () =>
+    shop.cluster.drained({ timeout: 200 }).then(
+      () => false,
+      () => true,
+    ),
+  )
+  await outlasts((limit) => shop.cluster.drained(limit), /client 'audit' has a lag of 1/)
+  readers[0].open()
+  assert.deepEqual(await shop.cluster.drained(), { blindSpots: [] })
+  assert.deepEqual(readers[0].got, ['a'])
 })
 
 test("the error does not advise to leave out a reader's client id if the app's group has it too", async (t) => {

@@ -20,6 +20,7 @@ import {
   restored,
 } from '../base/index.js'
 import { closingForMany, openModule, useModule, wasmUrlOf, within } from '../platform/index.js'
+import { shareReaders } from './consumer/index.js'
 import { Kafka } from './kafka.js'
 
 /** The longest wait for `hello`, in ms. `lend` posts it before it returns the port. */
@@ -29,15 +30,17 @@ const borrowed = new WeakMap()
 
 /**
  * The page's end.
- * @param {{ end: import('./kafka.js').ClusterEnd, module: WebAssembly.Module, connect: (host: string, port: number,
+ * @param {{ end: import('./kafka.js').ClusterEnd, module: WebAssembly.Module, host?: string,
+ *   connect: (host: string, port: number,
  *   given: MessagePort) => MessagePort | null, ended: (leaves: boolean) => void,
  *   jobs?: () => import('../messages.js').JobsLink | undefined, storedAs?: string, isDeleted?: () => boolean }} parts
  *   end: the page's own clients' end of
- *   the cluster; connect: gives the worker's end of a connection to a broker, and returns a port that reports the
+ *   the cluster; host: the worker's, as brokers see it;
+ *   connect: gives the worker's end of a connection to a broker, and returns a port that reports the
  *   broker's end, or null if the connection itself reports that; ended: the worker is gone, and its
  *   members are to leave their groups, or not
  */
-export function lend({ end: cluster, module, connect, ended, jobs, storedAs, isDeleted }) {
+export function lend({ end: cluster, module, host, connect, ended, jobs, storedAs, isDeleted }) {
   const { port1, port2 } = new MessageChannel()
   /** @type {import('../messages.js').To<import('../messages.js').FromLender>} */ const worker = port1
   /** Ports that report when their broker has ended. @type {Map<number, MessagePort>} */
@@ -68,7 +71,7 @@ export function lend({ end: cluster, module, connect, ended, jobs, storedAs, isD
     }
   }
   const details = { version: MESSAGES_VERSION, servers: cluster.bootstrapServers() }
-  worker.postMessage({ type: 'details', ...details, wasmUrl: wasmUrlOf(module), storedAs })
+  worker.postMessage({ type: 'details', ...details, wasmUrl: wasmUrlOf(module), storedAs, host })
   worker.postMessage({ type: 'hello', ...details, module })
   const unwatch = cluster.onRebalance((group) => worker.postMessage({ type: 'rebalancing', group }))
   /** @type {string | undefined} */ let problem
@@ -148,6 +151,7 @@ async function borrow(port) {
         case 'details':
           details = message
           storedAs = message.storedAs
+          if (message.host) shareReaders(closing.signal, message.host)
           return
         case 'hello':
           return resolve(message)

@@ -401,6 +401,7 @@ export class ClusterTab {
     return lend({
       end: this.#clientEnd,
       module,
+      host: worker,
       connect: (host, port, given) => this.#ownership.connect(host, port, worker, given),
       jobs: () => this.#queueLink.queues?.[JOBS_LINK],
       storedAs: this.#queueLink.storedAs,
