@@ -97,8 +97,8 @@ export const GETS_IN = {
   },
   async 'Web STOMP'(address, login) {
     const socket = new WebSocket(`ws://${address}/ws`, 'v12.stomp')
-    await once(socket, 'open')
-    socket.send(connectFrame(login))
+    // A refusal can arrive together with the handshake, so its listener must be there already.
+    socket.on('open', () => socket.send(connectFrame(login)))
     return String(await once(socket, 'message').finally(() => socket.terminate())).startsWith('CONNECTED')
   },
   async STOMP(address, login) {
