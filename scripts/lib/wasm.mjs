@@ -27,6 +27,8 @@ const OPTIMIZE = ['--duplicate-function-elimination', '--reorder-functions-by-na
  */
 const SHRINK = [
   '-O2',
+  // Rust puts the stack's far end at address 0, so small constants can become the offsets of loads and stores.
+  '--low-memory-unused',
   ...['inlining-optimizing', 'reorder-functions', 'dae-optimizing'].map((pass) => `--skip-pass=${pass}`),
 ]
 
