@@ -1,7 +1,7 @@
 // Compiles the wasm files. The queue server, the schema registry and the Lab have their own, which load only when they
 // are used.
 import { statSync } from 'node:fs'
-import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readFile, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { WASM } from './env.mjs'
@@ -31,6 +31,17 @@ const SHRINK = [
   '--low-memory-unused',
   ...['inlining-optimizing', 'reorder-functions', 'dae-optimizing'].map((pass) => `--skip-pass=${pass}`),
 ]
+
+/**
+ * Keeps 8 of the 16 digits with which wasm-bindgen tells its imports apart, because gzip can't compress them. Zeros
+ * replace the others, so that the lengths in a wasm file stay right.
+ * @param {string} path of a wasm file or its glue
+ */
+async function shortenImportHashes(path) {
+  const bytes = await readFile(path, 'latin1')
+  const shortened = bytes.replace(/(__wbg_\w+?_[\da-f]{8})[\da-f]{8}/g, (_, kept) => `${kept}00000000`)
+  await writeFile(path, shortened, 'latin1')
+}
 
 /** @param {string} path */
 const changedAt = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
@@ -68,8 +79,10 @@ export async function buildWasm(module, profile, out) {
     await run([tool, '--target=web', ...options, `--out-dir=${bound}`, `--out-name=${name}`, compiled])
     const wasm = join(bound, `${name}_bg.wasm`)
     const passes = module === 'engine' ? [...SHRINK, ...OPTIMIZE] : OPTIMIZE
-    if (profile === 'release')
+    if (profile === 'release') {
       await run(['node', 'node_modules/binaryen/bin/wasm-opt', ...passes, wasm, '--output', wasm])
+      for (const path of [wasm, join(bound, `${name}.js`)]) await shortenImportHashes(path)
+    }
     await writeFile(join(bound, '.done'), '')
   }
   await locked(bound, async () => {
