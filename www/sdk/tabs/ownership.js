@@ -70,6 +70,8 @@ const TABS_APART = coded('tabsApart', "the browser keeps the two apart since the
 
 /** The pause before an owner that failed to start tries again, unless another tab becomes the owner, in ms. */
 const RETRY_MS = 3000
+/** Why the catalog refuses a write of an earlier epoch (src/hosts/web/indexed_db/catalog.rs). */
+const CATALOG_FENCED = /another tab has taken the cluster over/
 
 /** @typedef {import('./presence.js').Hold} Hold */
 
@@ -390,6 +392,8 @@ export class Ownership {
       owning.guests?.ready()
       return true
     } catch (error) {
+      // A tab that has handed over while it was starting can still take the latest epoch.
+      if (CATALOG_FENCED.test(error?.message)) this.#loseOwnership(owning, 'fenced')
       if (!isOurs()) return false
       this.isNew = owning.cluster?.isNew ?? false
       this.#resign('failed')
