@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { runInNewContext } from 'node:vm'
 import { RejectError } from '../../../www/sdk/base/errors.js'
 import { judge } from '../../../www/sdk/delivery/answer.js'
+import { Network } from '../../../www/sdk/delivery/network.js'
 import { WAIT_MAX_MS, waitOf } from '../../../www/sdk/delivery/retry-after.js'
 import { Backlog } from '../../../www/sdk/outbox/backlog.js'
 import { Hold } from '../../../www/sdk/outbox/hold.js'
@@ -238,4 +239,23 @@ test('HTML that never arrives is no acceptance', async (t) => {
   await new Promise(setImmediate)
   t.mock.timers.tick(10_000)
   assert.equal(await judged, 'again')
+})
+
+test('a worker hears of an outage that it has seen, even if that was over before the next poll', (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] })
+  const navigator = { onLine: true }
+  for (const [name, value] of Object.entries({ navigator, WorkerGlobalScope: class {} })) {
+    const original = Object.getOwnPropertyDescriptor(globalThis, name)
+    Object.defineProperty(globalThis, name, { value, configurable: true })
+    t.after(() => (original ? Object.defineProperty(globalThis, name, original) : delete globalThis[name]))
+  }
+  const changed = t.mock.fn()
+  const network = new Network(changed)
+
+  navigator.onLine = false
+  assert.equal(network.isOffline, true)
+  navigator.onLine = true
+  t.mock.timers.tick(1000)
+  assert.equal(changed.mock.callCount(), 1)
+  network.close()
 })

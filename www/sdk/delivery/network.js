@@ -14,18 +14,30 @@ export class Network {
   #changes = 0
   #listener
   #poll
+  #wasOffline = isOffline()
+  /** True if a caller has seen a change that no poll has. It may be over before the next one. */
+  #hasSeenChange = false
 
   /** @param {() => void} changed */
   constructor(changed) {
-    let wasOffline = isOffline()
     this.#listener = () => {
-      wasOffline = isOffline()
+      this.#wasOffline = isOffline()
+      this.#hasSeenChange = false
       this.#changes++
       changed()
     }
     for (const type of ['online', 'offline']) globalThis.addEventListener?.(type, this.#listener)
     if ('WorkerGlobalScope' in globalThis)
-      this.#poll = setInterval(() => wasOffline !== isOffline() && this.#listener(), POLL_MS)
+      this.#poll = setInterval(() => {
+        if (this.#hasSeenChange || this.#wasOffline !== isOffline()) this.#listener()
+      }, POLL_MS)
+  }
+
+  /** For a caller that waits for `changed` after it has read this, however short the outage is. */
+  get isOffline() {
+    const offline = isOffline()
+    this.#hasSeenChange ||= offline !== this.#wasOffline
+    return offline
   }
 
   /** Returns a function that tells whether the browser was offline at any time since this call. */

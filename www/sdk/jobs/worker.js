@@ -142,7 +142,7 @@ export class JobWorker {
 
   /** True while the page is being left, or is offline with `waitWhileOffline`. */
   get #isLeavingOrOffline() {
-    return this.#page.isLeaving || (this.#options.waitWhileOffline && isOffline())
+    return this.#page.isLeaving || (this.#options.waitWhileOffline && this.#network.isOffline)
   }
 
   get #isPaused() {
