@@ -135,7 +135,11 @@ export class Admin {
     })
   }
 
-  /** Warns about `timeout`, and about unknown options of a call that only reads. @param {string} call @param {object} unused */
+  /**
+   * Warns about `timeout`, and about unknown options of a call that only reads.
+   * @param {string} call
+   * @param {object} unused
+   */
   #ignore(call, unused) {
     this.#shared.warnOfIgnored(call, unused, {
       ...allBecause(Object.keys(unused), 'this call has no such option'),
@@ -145,7 +149,10 @@ export class Admin {
 
   /**
    * The options of a call that changes data, which refuses unknown ones.
-   * @template {object} T @param {string} call @param {T} given @param {string[]} names
+   * @template {object} T
+   * @param {string} call
+   * @param {T} given
+   * @param {string[]} names
    */
   #optionsOf(call, given, names) {
     this.#ignore(call, { timeout: Reflect.get(withOnly(given, names, ['timeout']), 'timeout') })
@@ -753,7 +760,11 @@ function partitionsOf(topics) {
 
 /**
  * A list of objects without unknown fields.
- * @template {object} T @param {T[]} entries @param {string} option @param {string[]} names @param {string[]} [passedOn]
+ * @template {object} T
+ * @param {T[]} entries
+ * @param {string} option
+ * @param {string[]} names
+ * @param {string[]} [passedOn]
  */
 const entriesWith = (entries, option, names, passedOn) =>
   listOf(entries, option).map((entry) => withOnly(entry, names, passedOn))
@@ -762,14 +773,22 @@ const entriesWith = (entries, option, names, passedOn) =>
 const offsetEntriesOf = (partitions) =>
   entriesWith(partitions, 'partitions', ['partition', 'offset'], OFFSET_RESULT_FIELDS)
 
-/** Throws if a list in an argument, at any depth, is too long for a request. @param {unknown} value @param {string} option */
+/**
+ * Throws if a list in an argument, at any depth, is too long for a request.
+ * @param {unknown} value
+ * @param {string} option
+ */
 function checkLengths(value, option) {
   if (value === null || typeof value !== 'object') return
   if (Array.isArray(value)) checkLength(value.length, option)
   for (const part of Object.values(value)) checkLengths(part, option)
 }
 
-/** A list whose entries each get a request, with the limit of any other list. @param {string[]} ids @param {string} option */
+/**
+ * A list whose entries each get a request, with the limit of any other list.
+ * @param {string[]} ids
+ * @param {string} option
+ */
 function idsOf(ids, option) {
   checkLength(listOf(ids, option).length, option)
   return ids

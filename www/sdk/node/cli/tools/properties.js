@@ -41,9 +41,11 @@ export class Properties {
   /** @param {Record<string, unknown>} values the values of the flags */
   constructor(values, { changesData = false } = {}) {
     const given = (/** @type {string} */ flag) => [values[flag] ?? []].flat().map(String)
-    const [, ofReader] = ['command-config', 'reader-config', 'formatter-config'].map((flag) =>
-      given(flag).flatMap((path) => this.#read(`--${flag}`, textOf(fileOf(`--${flag}`, path)))),
-    )
+    const readFiles = (/** @type {string} */ flag) =>
+      given(flag).flatMap((path) => this.#read(`--${flag}`, textOf(fileOf(`--${flag}`, path))))
+    readFiles('command-config')
+    const ofReader = readFiles('reader-config')
+    readFiles('formatter-config')
 
     const pairs = ['command-property', 'property'].flatMap((flag) =>
       given(flag).map((text) => pairOf(`--${flag}`, text)),
