@@ -5,7 +5,7 @@
 // From the environment:
 //
 //   TABMQ_JOBS          how many files run at a time (default: one more than the processors, at most 6). With 1, their output is printed
-//   TABMQ_SCHEDULE      another table than tests/schedule.txt
+//   TABMQ_SCHEDULE      another table than tests/schedule.txt, for the test files in its folder
 //   TABMQ_TIME_LIMIT_S  how long one file may take (default: 1200)
 //   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
 //   TABMQ_BUSY          a file that exists while other work takes the processors; meanwhile one file fewer runs, and none alone
@@ -58,8 +58,6 @@ function chooseFiles() {
   } catch (error) {
     refuse(error instanceof Error ? error.message : String(error))
   }
-  const missing = all.find(({ path }) => !existsSync(path))
-  if (missing) refuse(`the schedule lists ${nameOf(missing)}, which does not exist`)
   const ofTiers = all.filter((file) => rowsOf(file).some(({ tier }) => tiers.includes(tier)))
   const lack = `the schedule has no tests of ${tiers.join(' or ')}`
   if (ofTiers.length === 0) refuse(lack)

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { defer } from '../support/defer.mjs'
 import { fromRoot } from '../support/root.mjs'
@@ -18,10 +18,13 @@ const ONE_ALONE = ['quick alone.test.mjs alone', 'quick other.test.mjs']
 const FS = "import * as fs from 'node:fs'\nconst here = (name) => new URL(name, import.meta.url)\n"
 
 /** Writes test files and their schedule, in which all are `quick` by default. `run` starts the runner. */
-async function prepare(t, files, rows = Object.keys(files).map((name) => `quick ${name}.test.mjs`)) {
+async function prepare(t, files, rows = ['quick ./']) {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-runner-'))
   defer(t, () => rm(folder, { recursive: true }))
-  for (const [name, source] of Object.entries(files)) await writeFile(join(folder, `${name}.test.mjs`), source)
+  for (const [name, source] of Object.entries(files)) {
+    await mkdir(dirname(join(folder, name)), { recursive: true })
+    await writeFile(join(folder, `${name}.test.mjs`), source)
+  }
   await writeFile(join(folder, 'schedule.txt'), rows.join('\n'))
   const run = (words, env = {}) => {
     const child = spawn(process.execPath, [fromRoot('scripts/run-tests.mjs'), ...words.split(' ')], {
@@ -94,6 +97,23 @@ test('each test runs in its own tier, and only a real skip is listed', async (t)
   await rm(path('ran'))
   assert.match((await run('quick tools mixed.test.mjs').ended).printed, /^1 of 1 files passed/m)
   assert.equal(await read('ran'), 'main (1);main (1) in Firefox;')
+})
+
+test('a file without a row has the tier of the nearest folder that has one', async (t) => {
+  const names = ['top', 'views/plain', 'views/deep/nested', 'views/listed', 'views-old/beside', 'node_modules/foreign']
+  const files = Object.fromEntries(names.map((name) => [name, PASSES]))
+  const { run, path } = await prepare(t, files, ['more views/', 'ci ./', 'quick views/listed.test.mjs'])
+  await writeFile(path('views/compare.mjs'), PASSES)
+  await writeFile(path('views/helper.mjs'), "throw new Error('no test')")
+  const passed = async (tier) => {
+    const { code, printed } = await run(tier).ended
+    assert.equal(code, 0, printed)
+    return printed.match(/\w+(?=\.test\.mjs)|compare(?=\.mjs)/g).sort()
+  }
+  assert.deepEqual(await passed('ci'), ['beside', 'top'])
+  assert.deepEqual(await passed('more'), ['nested', 'plain'])
+  assert.deepEqual(await passed('quick'), ['listed'])
+  assert.deepEqual(await passed('compare'), ['compare'])
 })
 
 test('a todo is listed as a skip', async (t) => {
@@ -186,10 +206,15 @@ test('a wrong tier, setting, place or row gets a sentence', async (t) => {
   await refused(/^tabmq: the schedule has no tests of more\n$/, 'more')
   await refused(/^tabmq: the schedule has no tests of quick in the file or folder pla\n$/, 'quick pla')
   for (const [rows, words] of Object.entries({
-    'quick renamed.test.mjs': /lists renamed.test.mjs, which does not exist/,
+    'quick renamed.test.mjs': /schedule.txt:1: there is no test file renamed.test.mjs/,
+    'quick ./\nci renamed/': /schedule.txt:2: there is no test file in renamed\//,
+    '# No row': /schedule.txt: no row gives a tier to plain.test.mjs or its folder/,
+    'quick ./\nci ./': /schedule.txt:2: \.\/ has a row already/,
+    'quick ./ slow': /schedule.txt:1: expected TIER FOLDER/,
+    'quick plain.test.mjs\nci ./\nci "a title"': /schedule.txt:3: the words of a title must follow their file/,
     'quick plain.test.mjs\nci plain.test.mjs': /schedule.txt:2: plain.test.mjs has a row already/,
     'never plain.test.mjs': /schedule.txt:1: the tier must be one of/,
-    'quick plain.test.mjs lonely': /schedule.txt:1: expected TIER FILE/,
+    'quick plain.test.mjs lonely': /schedule.txt:1: expected TIER FOLDER/,
     'quick "a title"': /schedule.txt:1: the words of a title must follow their file/,
   })) {
     await writeFile(path('schedule.txt'), rows)

@@ -14,12 +14,12 @@ async function stepsOf(tier) {
   return steps
 }
 
-test('each test file has a row in tests/schedule.txt', () => {
-  const listed = readSchedule(fromRoot('tests/schedule.txt')).map(({ path }) => path)
-  const unlisted = readdirSync(fromRoot('tests'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => /(\.test\.[cm]?js|[\\/]compare\.mjs)$/.test(name) && !name.includes('node_modules'))
-    .filter((name) => !listed.includes(fromRoot(`tests/${name}`)))
-  assert.deepEqual(unlisted, [])
+test('tests/schedule.txt gives each test file a tier', () => {
+  const scheduled = readSchedule(fromRoot('tests/schedule.txt')).map(({ path }) => path)
+  const found = readdirSync(fromRoot('tests'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => /(\.test\.\w+|[\\/]compare\.mjs)$/.test(name) && !name.includes('node_modules'))
+    .map((name) => fromRoot(`tests/${name}`))
+  assert.deepEqual(scheduled.sort(), found.sort())
 })
 
 test('a make target runs each tier of the schedule', async () => {
