@@ -2,8 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 
 /**
- * Replaces what stands between `<!-- bench:ID -->` and the next `<!-- /bench -->`.
- * The hardware is named below the table, unless the page already states it for the tables at that place.
+ * Puts a table and its hardware between `<!-- bench:ID -->` and the next `<!-- /bench -->`.
  * @param {string} file
  * @param {string} id
  * @param {string} table
@@ -15,7 +14,5 @@ export function publish(file, id, table, hardware) {
   const from = page.indexOf(mark)
   const to = page.indexOf('<!-- /bench -->', from)
   if (from < 0 || to < 0) throw new Error(`${file} lacks the marks of "${id}".`)
-  const stated = [...page.slice(0, from).matchAll(/^The following tables were measured on (.+)\.$/gm)].at(-1)?.[1]
-  const block = hardware === stated ? table : `${table}\n\nMeasured on ${hardware}.`
-  writeFileSync(file, `${page.slice(0, from)}${mark}\n\n${block}\n\n${page.slice(to)}`)
+  writeFileSync(file, `${page.slice(0, from)}${mark}\n\n${table}\n\nMeasured on ${hardware}.\n\n${page.slice(to)}`)
 }

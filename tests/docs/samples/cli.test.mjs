@@ -47,7 +47,7 @@ test("the configs' sample applies, and the package has the defaults that the pag
   )
 })
 
-test('a benchmark replaces its table, and names its hardware only if the page states another', (t) => {
+test('a benchmark replaces its table, and names its hardware below it', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'tabmq-benchmarks-'))
   defer(t, () => rmSync(folder, { recursive: true }))
   const file = join(folder, 'page.md')
@@ -56,6 +56,4 @@ test('a benchmark replaces its table, and names its hardware only if the page st
   const block = /(?<=<!-- bench:start-up -->\n\n).*?(?=\n\n<!--)/s
   publish(file, 'start-up', '| new |', 'a laptop')
   assert.equal(readFileSync(file, 'utf8'), page.replace(block, '| new |\n\nMeasured on a laptop.'))
-  publish(file, 'start-up', '| new |', /were measured on (.+)\.$/m.exec(page)[1])
-  assert.equal(readFileSync(file, 'utf8'), page.replace(block, '| new |'))
 })
