@@ -58,6 +58,10 @@ const SDK_LAYERS = [
 ]
 const KAFKA_LAYERS = ['common', 'admin', 'producer', 'consumer', 'share']
 
+const TEST_SUITES = ['clients', 'docs', 'package', 'page', 'releases', 'rust', 'scripts'].map(
+  (name) => `./tests/${name}`,
+)
+
 /** @param {string} root */
 const entriesOf = (root) => readdirSync(new URL(root, import.meta.url), { withFileTypes: true })
 
@@ -128,6 +132,11 @@ export default [
               message: 'the page has only the bundles',
             },
             ...ordered('./www/js', PAGE_LAYERS),
+            ...[...TEST_SUITES, './tests/support', './benches'].map((target) => ({
+              target,
+              from: TEST_SUITES.filter((suite) => suite !== target),
+              message: 'helpers that several suites share belong in tests/support',
+            })),
           ],
         },
       ],

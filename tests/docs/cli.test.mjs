@@ -7,7 +7,7 @@ import { CLUSTER } from '../../www/sdk/node/cli/flags.js'
 import { sectionsOf } from '../../www/sdk/node/cli/help.js'
 import { TOOLS } from '../../www/sdk/node/cli/tools/flags.js'
 import { tabmq } from '../support/node.mjs'
-import { ROOT, read } from './pages.mjs'
+import { ROOT, read } from '../support/markdown.mjs'
 
 const PAGE = 'docs/reference/cli.md'
 const UPDATE = 'UPDATE_DOCS=1 node --test tests/docs/cli.test.mjs'

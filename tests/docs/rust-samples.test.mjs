@@ -1,7 +1,7 @@
 // Cargo compiles the Rust samples of the docs, because each is also in one of these files.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { read } from './pages.mjs'
+import { read } from '../support/markdown.mjs'
 
 const SOURCES = ['src/lib.rs', 'src/api/tcp/mod.rs', 'tests/web/guide.rs', 'examples/rust-trunk/tests/orders.rs']
 

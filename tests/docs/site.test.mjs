@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { MOVED } from '../../docs-site/sources.mjs'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../support/browser.mjs'
-import { pagesIn, read } from './pages.mjs'
+import { pagesIn, read } from '../support/markdown.mjs'
 
 const files = readdirSync(fromRoot('dist/docs'), { recursive: true, encoding: 'utf8' })
 const pages = new Map(files.filter((name) => name.endsWith('.html')).map((name) => [name, read(`dist/docs/${name}`)]))

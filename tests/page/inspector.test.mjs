@@ -1,7 +1,7 @@
 // A browser at the management port. tests/package/node/ports/management-port.test.mjs has the refusals.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DEFINITIONS, api, client, serving } from '../package/node/ports/queue-tools.mjs'
+import { DEFINITIONS, api, client, serving } from '../support/queue-ports.mjs'
 import { openChromium, until } from '../support/browser.mjs'
 import { certificate } from '../support/certificates.mjs'
 import { open } from '../support/node.mjs'

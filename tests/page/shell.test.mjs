@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import en from '../../www/js/i18n/en.js'
 import ko from '../../www/js/i18n/ko.js'
 import { fromRoot, openChromium, shareRenderer, startSite, temporaryProfile, until } from '../support/browser.mjs'
-import { openApp, openSite } from '../package/devtools/tools.mjs'
+import { openApp, openSite } from '../support/devtools.mjs'
 import { withSources } from '../support/bundle.mjs'
 import { tabmq } from '../support/node.mjs'
 import {

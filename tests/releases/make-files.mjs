@@ -8,10 +8,9 @@ import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
 import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
-import { saved, visit } from '../page/lab/tools.mjs'
-import { services, storedRows } from '../page/services.mjs'
-import { linkIsOpen } from '../page/views/services/exported.mjs'
-import { becomes, closeDialogs, goTo, ready, says, wholeLinkMadeIn } from '../support/page.mjs'
+import { becomes, closeDialogs, goTo, ready, saved, says, visit, wholeLinkMadeIn } from '../support/page.mjs'
+import { services, storedRows } from '../support/services.mjs'
+import { linkIsOpen } from '../support/exported-programs.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { AssignerProtocol, mirror } from '../../dist/sdk/node.js'
 import { sendTo, until } from '../support/node.mjs'
-import { leftIn, quietCluster } from '../package/outbox/tools.mjs'
+import { leftIn, quietCluster } from '../support/outbox.mjs'
 
 /** What released-state.mjs prints, without the ids: the outbox has delivered all of a to f but b and e. */
 const STORED = {
@@ -20,7 +20,7 @@ mirror.CLUSTER.copied.TOPIC_ID [{"topic":"copied","partitions":[{"partition":0,"
 const NEWER = '{"version":2,"accepted":[[0,3]]}'
 const REFUSAL = /has version 2, and this tabmq reads up to version 1\. Update tabmq, or reload the page/
 
-/** @typedef {import('../package/outbox/tools.mjs').Cluster} Cluster */
+/** @typedef {import('../support/outbox.mjs').Cluster} Cluster */
 
 /**
  * Joins a group, and commits in partition 0.

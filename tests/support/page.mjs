@@ -197,3 +197,19 @@ export async function wholeLinkMadeIn(page) {
   await page.click('dialog [data-do=link]')
   return page.inputValue('dialog [name=link]')
 }
+
+/**
+ * @param {Page} page
+ * @param {string} hash
+ */
+export const visit = (page, hash) => page.evaluate((hash) => (location.hash = hash), hash)
+
+/**
+ * Clicks, and returns the path of the file that the page saves.
+ * @param {Page} page
+ * @param {string} button
+ */
+export async function saved(page, button) {
+  const [download] = await Promise.all([page.waitForEvent('download'), page.click(button)])
+  return download.path()
+}

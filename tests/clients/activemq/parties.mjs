@@ -1,7 +1,7 @@
 // A client of each protocol on one tabmq. Each `receive` gives the next message as its protocol has it.
 import { createInterface } from 'node:readline'
 import { java } from '../../support/activemq.mjs'
-import { client } from '../../package/node/ports/queue-tools.mjs'
+import { client } from '../../support/queue-ports.mjs'
 import { defer, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
 

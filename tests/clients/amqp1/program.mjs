@@ -6,8 +6,8 @@ import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { Stomp } from '../../support/stomp.mjs'
 import { format, parsed } from '../activemq/program.mjs'
-import { Peer } from './peer.mjs'
-import { sectionsOf, showMessage } from './values.mjs'
+import { Peer } from '../../support/amqp1/peer.mjs'
+import { bodyOf, showMessage } from '../../support/amqp1/values.mjs'
 
 /**
  * On one line, and without generated names and the present time.
@@ -21,10 +21,6 @@ const normalized = (line) =>
     .replace(/«[^»]*»/g, (words) => words.replace(/\s+/g, ' ').replace(/^(.{240}).+»$/, '$1…»'))
     .replaceAll('\n', '\\n')
     .trimEnd()
-
-/** The text of a delivery's body. */
-export const bodyOf = ({ bytes }) =>
-  String(sectionsOf(bytes).find(({ name }) => name === 'data' || name === 'value')?.typed.value)
 
 /**
  * Hides how a request is refused, where the real broker just crashes its session.

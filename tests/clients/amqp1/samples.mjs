@@ -1,7 +1,18 @@
 // Messages whose types and encodings a broker could change.
-import { described, encode, encodeMessage, int, long, sectionsOf, symbol, types, ulong, uuid } from './values.mjs'
+import {
+  UUID,
+  described,
+  encode,
+  encodeMessage,
+  int,
+  long,
+  sectionsOf,
+  symbol,
+  types,
+  ulong,
+  uuid,
+} from '../../support/amqp1/values.mjs'
 
-export const UUID = Buffer.from('00112233445566778899aabbccddeeff', 'hex')
 export const LONG_AGO = 1_000_000_000_123
 
 /** One value of each simple type. */

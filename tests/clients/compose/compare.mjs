@@ -6,9 +6,9 @@ import { chmodSync, existsSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { PROJECTS, projectWith, summary } from '../../package/node/compose/projects.mjs'
-import { SCRIPTS } from '../../package/node/compose/scripts.mjs'
-import { folderWith } from '../../package/node/compose/tools.mjs'
+import { PROJECTS, projectWith, summary } from '../../support/compose/projects.mjs'
+import { SCRIPTS } from '../../support/compose/scripts.mjs'
+import { folderWith } from '../../support/folders.mjs'
 
 const VERSION = '5.5.1'
 

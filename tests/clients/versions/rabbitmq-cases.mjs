@@ -2,10 +2,9 @@
 import { once } from 'node:events'
 import amqplib from 'amqplib'
 import { defer, until } from '../../support/node.mjs'
+import { DELIVERIES_MAX, countDeliveries } from '../../support/versions.mjs'
 
 const QUORUM = { 'x-queue-type': 'quorum' }
-/** A test must end although a message has no delivery limit. */
-const DELIVERIES_MAX = 30
 
 /** @typedef {Awaited<ReturnType<typeof clientOf>>} Client */
 /**
@@ -48,19 +47,6 @@ async function fill({ channel, queue }, args, bodies, properties) {
   await channel.assertQueue(queue, { arguments: args })
   for (const body of bodies) channel.sendToQueue(queue, Buffer.from(body), properties)
   await channel.waitForConfirms()
-}
-
-/**
- * Returns a message to its queue until it is gone.
- * @param {{ channel: Client['channel'], queue: string }} client
- */
-export async function countDeliveries({ channel, queue }) {
-  for (let count = 0; count < DELIVERIES_MAX; count++) {
-    const message = await channel.get(queue)
-    if (!message) return count
-    channel.nack(message)
-  }
-  return DELIVERIES_MAX
 }
 
 /**

@@ -14,7 +14,7 @@ import { defer, fromRoot, openChromium, temporaryProfile, until } from '../../su
 import { seeded } from '../../support/seeded.mjs'
 import { openAfterSleep } from '../../support/sleep.mjs'
 import { LATE_TIER_UP } from '../../support/v8-flags.mjs'
-import { samplesOf } from '../pages.mjs'
+import { samplesOf } from '../../support/markdown.mjs'
 import { FAULTS, startServer } from './unreliable-server.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */

@@ -1,4 +1,4 @@
-import { startStompSite } from '../../package/stomp/tools.mjs'
+import { startStompSite } from '../../support/stompjs.mjs'
 import { openChromium, until } from '../../support/browser.mjs'
 
 /**

@@ -9,7 +9,7 @@ import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { defer, fromRoot, open, tabmq, until } from '../../support/node.mjs'
 import { LATE_TIER_UP } from '../../support/v8-flags.mjs'
-import { read, sectionOf, spansOf } from '../pages.mjs'
+import { read, sectionOf, spansOf } from '../../support/markdown.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

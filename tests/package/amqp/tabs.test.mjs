@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openWholeChromium, until } from '../../support/browser.mjs'
 import { rendererOf } from '../../support/processes.mjs'
-import { openTab, startShopSite } from './tools.mjs'
+import { openTab, startShopSite } from '../../support/amqp.mjs'
 
 const LIMIT = { timeout: 180_000 }
 

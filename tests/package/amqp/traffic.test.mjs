@@ -5,7 +5,7 @@ import amqplib from 'amqplib'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { defer, open, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
-import { ONE_BROKER } from './tools.mjs'
+import { ONE_BROKER } from '../../support/amqp.mjs'
 
 /** @typedef {import('../../../www/js/queues/traffic-types.js').Recorded} Recorded */
 

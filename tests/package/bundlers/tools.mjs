@@ -7,6 +7,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { defer, fromRoot, until } from '../../support/browser.mjs'
 import { freePorts } from '../../support/ports.mjs'
+import { run as runProgram } from '../../support/run.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
@@ -21,22 +22,10 @@ export const NEXT_OFFLINE = 'experimental: { agentUpgrade: false },'
 export const STRICT_POLICY = { 'content-security-policy': "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'" }
 
 /**
- * Runs a program to its end.
- * @param {string} program
- * @param {string[]} args
- * @param {{ cwd: string, env?: Record<string, string> }} options
- * @returns {Promise<{ code: number, output: string }>}
+ * Runs a program with the bundlers' settings in its environment.
+ * @type {typeof runProgram}
  */
-export function run(program, args, { cwd, env = {} }) {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { cwd, env: { ...ENV, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
-    let output = ''
-    child.stdout.on('data', (text) => (output += text))
-    child.stderr.on('data', (text) => (output += text))
-    child.on('error', reject)
-    child.on('close', (code) => resolve({ code, output }))
-  })
-}
+export const run = (program, args, { cwd, env }) => runProgram(program, args, { cwd, env: { ...ENV, ...env } })
 
 /**
  * The folder of the bundlers, or the reason why they can't be installed.

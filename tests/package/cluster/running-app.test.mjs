@@ -8,8 +8,8 @@ import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { connectKafka } from '../../../dist/sdk/node.js'
 import { recordsOf } from '../../support/contents.mjs'
 import { PATIENT, defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { channelOf, counts, openShop, publish } from '../amqp/tools.mjs'
-import { scratch } from '../node/folders/folder-tools.mjs'
+import { channelOf, counts, openShop, publish } from '../../support/amqp.mjs'
+import { scratch } from '../../support/folders.mjs'
 
 const ALONE = { brokers: 1, config: {} }
 const SEEDED = Array.from({ length: 20 }, (_, n) => `order ${n}`)

@@ -7,9 +7,9 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { connectKafka, salvage } from '../../../dist/sdk/node.js'
 import { NOTHING, contentsOf } from '../../support/contents.mjs'
 import { defer, open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { channelOf, counts, drain, numbers, publish } from '../amqp/tools.mjs'
-import { filesIn, scratch, valuesOf } from '../node/folders/folder-tools.mjs'
-import { client, serving } from '../node/ports/queue-tools.mjs'
+import { channelOf, counts, drain, numbers, publish } from '../../support/amqp.mjs'
+import { filesIn, scratch, valuesOf } from '../../support/folders.mjs'
+import { client, serving } from '../../support/queue-ports.mjs'
 
 const ONE = { brokers: 1, config: {} }
 

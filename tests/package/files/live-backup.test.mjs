@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { strFromU8, unzipSync } from 'fflate'
 import { contentsOf, recordsOf } from '../../support/contents.mjs'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { filesIn, scratch, valuesOf } from '../node/folders/folder-tools.mjs'
+import { filesIn, scratch, valuesOf } from '../../support/folders.mjs'
 import { flipped } from './tools.mjs'
 
 const EAGER = { brokers: 1, config: { 'log.cleaner.backoff.ms': 20, 'log.retention.check.interval.ms': 50 } }

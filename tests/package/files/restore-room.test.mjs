@@ -8,7 +8,7 @@ import { pack } from '../../../www/sdk/archive.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { openInPage } from '../../support/jobs.mjs'
 import { defer, open, sendTo } from '../../support/node.mjs'
-import { scratch } from '../node/folders/folder-tools.mjs'
+import { scratch } from '../../support/folders.mjs'
 
 const ALONE = { brokers: 1, config: {} }
 const MIB = 1 << 20

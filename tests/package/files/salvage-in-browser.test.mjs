@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { RELEASES, inTab, startRelease, storedBy } from '../../releases/harness.mjs'
+import { RELEASES, inTab, startRelease, storedBy } from '../../support/releases.mjs'
 import { openChromium, until } from '../../support/browser.mjs'
 import { recordsOf } from '../../support/contents.mjs'
 import { open } from '../../support/node.mjs'

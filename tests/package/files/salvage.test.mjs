@@ -10,8 +10,8 @@ import { pack, unpack } from '../../../www/sdk/archive.js'
 import { contentsOf } from '../../support/contents.mjs'
 import { fromRoot, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { seeded } from '../../support/seeded.mjs'
-import { channelOf, counts, drain, numbers, publish } from '../amqp/tools.mjs'
-import { contentsOf as bytesIn, filesIn, scratch } from '../node/folders/folder-tools.mjs'
+import { channelOf, counts, drain, numbers, publish } from '../../support/amqp.mjs'
+import { contentsOf as bytesIn, filesIn, scratch } from '../../support/folders.mjs'
 import { flipped, isListed, recordsIn, valuesIn } from './tools.mjs'
 
 const ONE = { brokers: 1, config: {} }

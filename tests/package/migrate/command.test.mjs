@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { certificate } from '../../support/certificates.mjs'
 import { COMMAND, defer, until } from '../../support/node.mjs'
-import { channelOf, publish } from '../amqp/tools.mjs'
-import { side } from './clusters.mjs'
+import { channelOf, publish } from '../../support/amqp.mjs'
+import { side } from '../../support/migrate/clusters.mjs'
 
 /**
  * @param {import('node:test').TestContext} t

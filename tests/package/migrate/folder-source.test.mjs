@@ -9,7 +9,7 @@ import { connectKafka, migrate } from '../../../dist/sdk/node.js'
 import { contentsOf } from '../../support/contents.mjs'
 import { fromRoot, open, sendTo, until } from '../../support/node.mjs'
 import { flipped } from '../files/tools.mjs'
-import { contentsOf as filesOf, scratch } from '../node/folders/folder-tools.mjs'
+import { contentsOf as filesOf, scratch } from '../../support/folders.mjs'
 import { TMPDIR, inProcess, openOne, stateOf, temporaryFolders, valuesIn } from './source-tools.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { migrate } from '../../../dist/sdk/node.js'
 import { until } from '../../support/node.mjs'
-import { configsOf } from '../options/tools.mjs'
-import { EAGER_COMPACTION, side } from './clusters.mjs'
+import { configsOf } from '../../support/options.mjs'
+import { EAGER_COMPACTION, side } from '../../support/migrate/clusters.mjs'
 
 const BEFORE = 'message.timestamp.before.max.ms'
 

@@ -8,8 +8,8 @@ import { migrate, salvage } from '../../../dist/sdk/node.js'
 import { NOTHING, contentsOf, recordsOf } from '../../support/contents.mjs'
 import { fromRoot, sendTo } from '../../support/node.mjs'
 import { flipped } from '../files/tools.mjs'
-import { contentsOf as bytesIn, scratch } from '../node/folders/folder-tools.mjs'
-import { side } from './clusters.mjs'
+import { contentsOf as bytesIn, scratch } from '../../support/folders.mjs'
+import { side } from '../../support/migrate/clusters.mjs'
 import { TMPDIR, inProcess, openOne, temporaryFolders, valuesIn } from './source-tools.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { migrate } from '../../../dist/sdk/node.js'
 import { until } from '../../support/node.mjs'
-import { configsOf } from '../options/tools.mjs'
-import { side, valuesOf, withPolicy } from './clusters.mjs'
+import { configsOf } from '../../support/options.mjs'
+import { side, valuesOf, withPolicy } from '../../support/migrate/clusters.mjs'
 
 const DAY_MS = 86_400_000
 const UNUSUAL = {

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { defer, open, socketTo, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
-import { api, client, fileOf, serving } from './ports/queue-tools.mjs'
+import { api, client, fileOf, serving } from '../../support/queue-ports.mjs'
 
 const ONE_BROKER = { brokers: 1, config: {} }
 const STREAM = { 'x-queue-type': 'stream' }

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster, mirror } from '../../../dist/sdk/node.js'
 import { ATTACH, CLUSTER, PIPE } from '../../../www/sdk/node/cli/flags.js'
-import { read } from '../../docs/pages.mjs'
+import { read } from '../../support/markdown.mjs'
 import { open } from '../../support/node.mjs'
-import { documentedConfigs } from './tools.mjs'
+import { documentedConfigs } from '../../support/options.mjs'
 
 /** The file for each `SCOPE NAME`. */
 function audited() {

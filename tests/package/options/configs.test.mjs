@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { configsOf, documentedConfigs, entriesOf } from './tools.mjs'
+import { configsOf, documentedConfigs, entriesOf } from '../../support/options.mjs'
 
 /** The limits of a group config: minimum, then maximum. */
 const RANGES = [

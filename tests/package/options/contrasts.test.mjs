@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { withShims } from '../../../dist/sdk/amqp-plugin.js'
 import { CompressionTypes, decodeBatches } from '../../../dist/sdk/node.js'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { configsOf, entriesOf, warningsOf } from './tools.mjs'
+import { configsOf, entriesOf, warningsOf } from '../../support/options.mjs'
 
 const HOUR = 3_600_000
 const outcomeOf = (call) =>

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { connectKafka, decodeBatches, salvage } from '../../../dist/sdk/node.js'
 import { certificate } from '../../support/certificates.mjs'
 import { defer, freePorts, gateway, open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { scratch } from '../node/folders/folder-tools.mjs'
-import { configsOf } from './tools.mjs'
+import { scratch } from '../../support/folders.mjs'
+import { configsOf } from '../../support/options.mjs'
 
 test('options of clients', { timeout: 240_000 }, async (t) => {
   const cluster = await open(t, { brokers: 1, profile: 'kafka', config: {} })

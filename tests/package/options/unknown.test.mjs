@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Partitioners, createCluster, migrate, mirror } from '../../../dist/sdk/node.js'
 import { defer, open, until } from '../../support/node.mjs'
-import { configsOf } from './tools.mjs'
+import { configsOf } from '../../support/options.mjs'
 
 const topic = 'orders'
 const groupId = 'billing'

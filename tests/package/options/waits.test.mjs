@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defer, open, sendTo, until } from '../../support/node.mjs'
-import { entriesOf } from './tools.mjs'
+import { entriesOf } from '../../support/options.mjs'
 
 const HOUR = 3_600_000
 

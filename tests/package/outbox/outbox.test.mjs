@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { NEVER, leftIn, quietCluster } from './tools.mjs'
+import { NEVER, leftIn, quietCluster } from '../../support/outbox.mjs'
 
 for (const how of ['deleteTopics', 'reset'])
   for (const isLate of [false, true])

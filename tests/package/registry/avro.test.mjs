@@ -1,7 +1,7 @@
 // Avro's schemas and records. tests/clients/registry/avro compares them with Java's.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { randomPair } from '../../clients/registry/avro/pairs.mjs'
+import { randomPair } from '../../support/avro-pairs.mjs'
 import { schemaFormat, unlessRefused } from '../../support/schema-format.mjs'
 import { seeded } from '../../support/seeded.mjs'
 

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { mirror } from '../../../dist/sdk/node.js'
 import { open } from '../../support/node.mjs'
-import { withPolicy } from '../migrate/clusters.mjs'
-import { configsOf, entriesOf, warningsOf } from '../options/tools.mjs'
+import { withPolicy } from '../../support/migrate/clusters.mjs'
+import { configsOf, entriesOf, warningsOf } from '../../support/options.mjs'
 
 const UNUSUAL = {
   'log.retention.hours': 1,

@@ -8,7 +8,7 @@ import { StompFrames } from '../../../www/sdk/node/ports/queues/stomp-frames.js'
 import { defer, open, until } from '../../support/node.mjs'
 import { bodiesOf } from '../../support/pages/queues/stompjs.js'
 import { Stomp } from '../../support/stomp.mjs'
-import { ONE_BROKER, stompjs } from './tools.mjs'
+import { ONE_BROKER, stompjs } from '../../support/stompjs.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

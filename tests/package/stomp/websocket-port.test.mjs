@@ -9,8 +9,8 @@ import { StompFrames } from '../../../www/sdk/node/ports/queues/stomp-frames.js'
 import { defer, freePorts, open, until } from '../../support/node.mjs'
 import { EXCHANGED, bodiesOf, exchange } from '../../support/pages/queues/stompjs.js'
 import { frameOf } from '../../support/stomp.mjs'
-import { takenPort } from '../node/ports/queue-tools.mjs'
-import { ONE_BROKER, over, statusOf, stompjs } from './tools.mjs'
+import { takenPort } from '../../support/queue-ports.mjs'
+import { ONE_BROKER, over, statusOf, stompjs } from '../../support/stompjs.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -5,7 +5,7 @@ import { connectKafka } from '../../../dist/sdk/node.js'
 import { openRegistry } from '../../../dist/sdk/registry.node.js'
 import { recordsOf } from '../../support/contents.mjs'
 import { PATIENT, defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
-import { scratch } from '../node/folders/folder-tools.mjs'
+import { scratch } from '../../support/folders.mjs'
 
 const KEEP = { keepDefinitions: true }
 const LONG = { timeout: 120_000 }

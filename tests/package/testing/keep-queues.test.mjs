@@ -8,8 +8,8 @@ import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { lacksJava } from '../../support/activemq.mjs'
 import { defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
-import { scratch } from '../node/folders/folder-tools.mjs'
-import { client, fileOf } from '../node/ports/queue-tools.mjs'
+import { scratch } from '../../support/folders.mjs'
+import { client, fileOf } from '../../support/queue-ports.mjs'
 import { CLIENTS } from './clients.mjs'
 
 const KEEP = { keepDefinitions: true }

@@ -6,7 +6,7 @@ import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { lacksJava } from '../../support/activemq.mjs'
 import { defer, open, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
-import { client } from '../node/ports/queue-tools.mjs'
+import { client } from '../../support/queue-ports.mjs'
 import { CLIENTS } from './clients.mjs'
 
 const DELAY_MS = 150

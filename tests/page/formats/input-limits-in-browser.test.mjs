@@ -5,8 +5,7 @@ import { test } from 'node:test'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import { zip } from '../../../www/sdk/zip/format.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { visit } from '../lab/tools.mjs'
-import { openPage, says } from '../../support/page.mjs'
+import { openPage, says, visit } from '../../support/page.mjs'
 
 test('what is too large or damaged is refused in words', { timeout: 120_000 }, async (t) => {
   const query = 'demo=off&lang=en&storage=memory'

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { shareRenderer } from '../../support/browser.mjs'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { becomes, says, violations } from '../../support/page.mjs'
+import { becomes, saved, says, violations, visit } from '../../support/page.mjs'
 import {
   endOf,
   enter,
@@ -15,14 +15,12 @@ import {
   overflows,
   reaches,
   replays,
-  saved,
   scrub,
   seesFlight,
   shows,
   standSideBySide,
-  visit,
-  wording,
 } from './tools.mjs'
+import { wording } from '../../support/catalogues.mjs'
 
 shareRenderer('lab')
 

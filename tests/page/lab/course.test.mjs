@@ -7,8 +7,9 @@ import en from '../../../www/js/i18n/en.js'
 import { CHAPTERS, LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { withSources } from '../../support/bundle.mjs'
-import { becomes, picture, says, violations } from '../../support/page.mjs'
-import { endOf, fromMenu, lessonOf, now, overflows, reaches, shows, visit, withFewFrames, wording } from './tools.mjs'
+import { becomes, picture, says, violations, visit } from '../../support/page.mjs'
+import { endOf, fromMenu, lessonOf, now, overflows, reaches, shows, withFewFrames } from './tools.mjs'
+import { wording } from '../../support/catalogues.mjs'
 
 /** The statements about Kafka that a released page has under `#/note/`, in its order. */
 const RELEASED = [

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import { MOTION, openChromium, startSite, until } from '../../support/browser.mjs'
-import { nativeDigests, now, overflows, reaches, saved, scrub, visit, wording } from './tools.mjs'
-import { becomes, picture, says, violations } from '../../support/page.mjs'
+import { nativeDigests, now, overflows, reaches, scrub } from './tools.mjs'
+import { becomes, picture, saved, says, violations, visit } from '../../support/page.mjs'
+import { wording } from '../../support/catalogues.mjs'
 
 const COMMANDS = [
   { do: 'topic', topic: 'orders' },

@@ -8,8 +8,8 @@ import { setLanguage } from '../../../www/js/i18n/index.js'
 import { LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
 import { LAYERS, layersAt, messageNames } from '../../../www/js/lab/lesson-format.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
-import { becomes, violations } from '../../support/page.mjs'
-import { CATALOGUES, saved, visit } from './tools.mjs'
+import { becomes, saved, violations, visit } from '../../support/page.mjs'
+import { CATALOGUES } from '../../support/catalogues.mjs'
 
 const read = (path) => readFileSync(fromRoot(path), 'utf8')
 const COURSE = Object.fromEntries(LESSONS.map((id) => [id, JSON.parse(read(`www/lessons/${id}.json`))]))

@@ -6,8 +6,9 @@ import { pack } from '../../../www/js/formats/packed-text.js'
 import { SHORT_PATH } from '../../../www/js/lab/course.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { withSources } from '../../support/bundle.mjs'
-import { becomes, says, violations } from '../../support/page.mjs'
-import { fromMenu, overflows, visit, wording } from './tools.mjs'
+import { becomes, says, violations, visit } from '../../support/page.mjs'
+import { fromMenu, overflows } from './tools.mjs'
+import { wording } from '../../support/catalogues.mjs'
 
 const lessonOf = (id) => JSON.parse(readFileSync(fromRoot(`www/lessons/${id}.json`), 'utf8'))
 

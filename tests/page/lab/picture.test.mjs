@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import { animatedScene } from '../../../www/js/views/lab/flights.js'
 import { MOTION, openChromium, shareRenderer, startSite } from '../../support/browser.mjs'
-import { becomes, closeDialogs, says, violations } from '../../support/page.mjs'
-import { enter, open, overflows, reaches, scrub, shows, visit } from './tools.mjs'
+import { becomes, closeDialogs, says, violations, visit } from '../../support/page.mjs'
+import { enter, open, overflows, reaches, scrub, shows } from './tools.mjs'
 
 shareRenderer('lab')
 

@@ -4,7 +4,7 @@ import { shareRenderer } from '../../support/browser.mjs'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { withSources } from '../../support/bundle.mjs'
-import { becomes, says, violations } from '../../support/page.mjs'
+import { becomes, saved, says, violations, visit } from '../../support/page.mjs'
 import {
   endOf,
   enter,
@@ -16,14 +16,12 @@ import {
   overflows,
   reaches,
   replays,
-  saved,
   scrub,
   seesFlight,
   shows,
   standSideBySide,
-  visit,
-  wording,
 } from './tools.mjs'
+import { wording } from '../../support/catalogues.mjs'
 
 shareRenderer('lab')
 

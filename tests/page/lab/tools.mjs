@@ -6,20 +6,9 @@ import { join } from 'node:path'
 import { useCargoFolders } from '../../../scripts/lib/target.mjs'
 import { MOTION, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes } from '../../support/page.mjs'
+import { CATALOGUES } from '../../support/catalogues.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
-
-/**
- * A language's texts and glossary, with those that only Learn and the lessons about queues load.
- * @param {string} lang
- */
-async function withQueues(lang) {
-  const files = [lang, ...['course', 'queues', 'queues-course', 'queues-lab'].map((area) => `areas/${area}.${lang}`)]
-  const modules = await Promise.all(files.map((file) => import(`../../../www/js/i18n/${file}.js`)))
-  const merged = (/** @type {string} */ part) => Object.assign({}, ...modules.map((module) => module[part]))
-  return { texts: merged('default'), glossary: merged('glossary') }
-}
-export const CATALOGUES = { en: await withQueues('en'), ko: await withQueues('ko') }
 
 export const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
 export const endOf = ({ steps }, step = steps.length) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
@@ -42,16 +31,6 @@ export async function open(t, hash, lang = 'en') {
 export function nativeDigests(file) {
   const lab = join(useCargoFolders().target, 'debug/lab')
   return [...execFileSync(lab, [file], { encoding: 'utf8' }).matchAll(/, digest (\w+)/g)].map(([, digest]) => digest)
-}
-
-/**
- * Matches texts of the catalogue, one after the other, whatever their parameters are.
- * @param {string} lang
- * @param {string[]} keys
- */
-export function wording(lang, ...keys) {
-  const texts = keys.map((key) => CATALOGUES[lang].texts[key]).map((entry) => entry.other ?? entry)
-  return new RegExp(texts.map((text) => text.replace(/[.()?|+]/g, '\\$&').replace(/\{[^}]+\}/g, '.*?')).join('.*?'))
 }
 
 /**
@@ -94,22 +73,6 @@ export async function scrub(page, ms) {
   await page.fill('tabmq-clock input[type=range]', String(ms))
   await page.waitForURL(new RegExp(`t=${ms}\\b`))
   await reaches(page, ms)
-}
-
-/**
- * @param {Page} page
- * @param {string} hash
- */
-export const visit = (page, hash) => page.evaluate((hash) => (location.hash = hash), hash)
-
-/**
- * Clicks, and returns the path of the file that the page saves.
- * @param {Page} page
- * @param {string} button
- */
-export async function saved(page, button) {
-  const [download] = await Promise.all([page.waitForEvent('download'), page.click(button)])
-  return download.path()
 }
 
 /** @param {Page} page */

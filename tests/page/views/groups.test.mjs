@@ -4,7 +4,8 @@ import { test } from 'node:test'
 import { openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
-import { add, submit } from './queues/queue-tools.mjs'
+import { add } from './queues/queue-tools.mjs'
+import { submit } from '../../support/forms.mjs'
 
 shareRenderer('kafka')
 

@@ -1,11 +1,20 @@
 // What tabmq promises over AMQP 1.0 beyond ActiveMQ's recorded answers.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Peer, until } from '../../amqp1/peer.mjs'
-import { bodyOf } from '../../amqp1/program.mjs'
-import { BARE, isIntact, simpleValues, UUID } from '../../amqp1/samples.mjs'
-import { encodeMessage, fieldsOf, long, make, showMessage, types, uuid } from '../../amqp1/values.mjs'
-import { warningsOf } from '../../../package/options/tools.mjs'
+import { Peer, until } from '../../../support/amqp1/peer.mjs'
+import {
+  UUID,
+  bodyOf,
+  encodeMessage,
+  fieldsOf,
+  long,
+  make,
+  showMessage,
+  types,
+  uuid,
+} from '../../../support/amqp1/values.mjs'
+import { BARE, isIntact, simpleValues } from '../../amqp1/samples.mjs'
+import { warningsOf } from '../../../support/options.mjs'
 import { defer } from '../../../support/node.mjs'
 import { Stomp } from '../../../support/stomp.mjs'
 import { startTabmq } from '../tabmq.mjs'

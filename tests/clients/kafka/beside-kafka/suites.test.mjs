@@ -7,7 +7,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fromRoot, openChromium, resultFile, startSite } from '../../../support/browser.mjs'
-import { run } from '../../../package/bundlers/tools.mjs'
+import { run } from '../../../support/run.mjs'
 import { startKafka } from '../../../support/apache.mjs'
 import { gateway, tabmq, until } from '../../../support/node.mjs'
 

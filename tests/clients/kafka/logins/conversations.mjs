@@ -1,6 +1,17 @@
 // Logins and credentials byte by byte, also in the wrong order. Each conversation ends with a Metadata request, which
 // shows whether the connection is served.
-import { METADATA, Raw, VERSIONS, alter, authenticate, describe, handshake, int, request, sized } from './raw.mjs'
+import {
+  METADATA,
+  Raw,
+  VERSIONS,
+  alter,
+  authenticate,
+  describe,
+  handshake,
+  int,
+  request,
+  sized,
+} from '../../../support/raw-kafka.mjs'
 
 const PLAIN = handshake('PLAIN')
 const SCRAM = handshake('SCRAM-SHA-256')

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { startRabbitMq } from '../../../support/rabbitmq.mjs'
-import { MAIN, MORE, survivesKills } from './cases.mjs'
-import { RERUNS, matchesAfterChanges } from './reruns.mjs'
-import { assertListed, bodies, numbers, setUp } from './support.mjs'
+import { MAIN, MORE, survivesKills } from '../../../support/migrate/rabbitmq/cases.mjs'
+import { RERUNS, matchesAfterChanges } from '../../../support/migrate/rabbitmq/reruns.mjs'
+import { assertListed, bodies, numbers, setUp } from '../../../support/migrate/rabbitmq/setup.mjs'
 
 const rabbitmq = await startRabbitMq()
 after(() => rabbitmq.close())

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { connectKafka } from '../../../../dist/sdk/node.js'
-import { CHANNEL_CLOSED, channelOf, drain, numbers, publish } from '../../../package/amqp/tools.mjs'
+import { CHANNEL_CLOSED, channelOf, drain, numbers, publish } from '../../../support/amqp.mjs'
 import { startKafka } from '../../../support/apache.mjs'
 import { defer, until } from '../../../support/node.mjs'
 

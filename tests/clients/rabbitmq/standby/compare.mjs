@@ -1,9 +1,9 @@
 // Standby queue servers on Apache Kafka with three brokers, SASL and ACLs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CHANNEL_CLOSED, publish } from '../../../package/amqp/tools.mjs'
-import { client, fileOf } from '../../../package/node/ports/queue-tools.mjs'
-import { killRepeatedly, server } from '../../../package/node/folders/standby-tools.mjs'
+import { CHANNEL_CLOSED, publish } from '../../../support/amqp.mjs'
+import { client, fileOf } from '../../../support/queue-ports.mjs'
+import { killRepeatedly, server } from '../../../support/standby.mjs'
 import { startManagedKafka } from '../../../support/apache.mjs'
 import { until } from '../../../support/node.mjs'
 

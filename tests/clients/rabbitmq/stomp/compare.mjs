@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { run as execute } from '../../../package/bundlers/tools.mjs'
+import { run as execute } from '../../../support/run.mjs'
 import { defer, fromRoot } from '../../../support/node.mjs'
 import { startRabbitMq } from '../../../support/rabbitmq.mjs'
 import { format } from '../../activemq/program.mjs'

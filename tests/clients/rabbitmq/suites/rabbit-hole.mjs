@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { chmod, cp, mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { createCluster } from '../../../../dist/sdk/node.js'
-import { run } from '../../../package/bundlers/tools.mjs'
+import { run } from '../../../support/run.mjs'
 import { fromRoot, resultFile } from '../../../support/browser.mjs'
 import { startRabbitMq } from '../../../support/rabbitmq.mjs'
 

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { BRIEFLY, jarsOf, lacksJava } from '../../../support/activemq.mjs'
 import { fromRoot } from '../../../support/root.mjs'
 import { schemaFormat, unlessRefused } from '../../../support/schema-format.mjs'
-import { randomPair } from './pairs.mjs'
+import { randomPair } from '../../../support/avro-pairs.mjs'
 
 const { parse, problems, ids } = schemaFormat('AVRO')
 const here = (file) => fromRoot(`tests/clients/registry/avro/${file}`)

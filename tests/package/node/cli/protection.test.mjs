@@ -6,8 +6,9 @@ import { test } from 'node:test'
 import { connectKafka } from '../../../../dist/sdk/node.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { defer, open } from '../../../support/node.mjs'
-import { folderWith, kafka } from '../compose/tools.mjs'
-import { serving } from '../ports/queue-tools.mjs'
+import { folderWith } from '../../../support/folders.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { serving } from '../../../support/queue-ports.mjs'
 import { refusalOf } from './refusal.mjs'
 
 test('the command refuses a flag that it would drop, before it writes anything', async (t) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import amqplib from 'amqplib'
 import { WebSocket } from 'ws'
-import { Peer } from '../../../clients/amqp1/peer.mjs'
+import { Peer } from '../../../support/amqp1/peer.mjs'
 import { defer, kafkajs, socketTo, tabmq, until } from '../../../support/node.mjs'
 import { frameOf } from '../../../support/stomp.mjs'
 

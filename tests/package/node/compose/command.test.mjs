@@ -9,10 +9,11 @@ import { connectKafka } from '../../../../dist/sdk/node.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { defer, freePorts, kafkajs, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { Stomp } from '../../../support/stomp.mjs'
-import { configsOf } from '../../options/tools.mjs'
+import { configsOf } from '../../../support/options.mjs'
 import { refusalOf } from '../cli/refusal.mjs'
-import { client, takenPort } from '../ports/queue-tools.mjs'
-import { folderWith, kafka } from './tools.mjs'
+import { client, takenPort } from '../../../support/queue-ports.mjs'
+import { folderWith } from '../../../support/folders.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
 
 /**
  * Runs the command until it has printed everything.

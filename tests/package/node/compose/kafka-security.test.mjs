@@ -10,7 +10,9 @@ import { configuredListeners } from '../../../../www/sdk/node/ports/kafka/config
 import { certificate } from '../../../support/certificates.mjs'
 import { knock } from '../../../support/listeners.mjs'
 import { freePorts, kafkajs, tabmq, until } from '../../../support/node.mjs'
-import { folderWith, kafka, planned, withServices } from './tools.mjs'
+import { folderWith } from '../../../support/folders.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { planned, withServices } from './tools.mjs'
 
 const SASL = { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092' }
 const BOTH = { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092,PLAINTEXT://:9094' }

@@ -6,9 +6,9 @@ import { projectIn } from '../../../../www/sdk/node/config/compose/project-files
 import { parseConfigFile } from '../../../../www/sdk/node/config/config-file.js'
 import { rabbitmqDoubts, rabbitmqSettings } from '../../../../www/sdk/node/config/services/rabbitmq-conf.js'
 import { readText } from '../../../../www/sdk/node/config/text-files.js'
-import { PROJECTS, projectWith, summary } from './projects.mjs'
-import { SCRIPTS, spelledOut } from './scripts.mjs'
-import { kafka, withServices } from './tools.mjs'
+import { PROJECTS, kafka, projectWith, summary } from '../../../support/compose/projects.mjs'
+import { SCRIPTS, spelledOut } from '../../../support/compose/scripts.mjs'
+import { withServices } from './tools.mjs'
 
 function servicesOf(t, files, variables = {}) {
   const { paths, env } = projectIn(projectWith(t, files), variables)

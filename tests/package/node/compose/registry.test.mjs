@@ -8,9 +8,11 @@ import { test } from 'node:test'
 import { registryAccess } from '../../../../www/sdk/node/access.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { freePorts, until } from '../../../support/node.mjs'
-import { takenPort } from '../ports/queue-tools.mjs'
+import { takenPort } from '../../../support/queue-ports.mjs'
 import { call, start } from './access-tools.mjs'
-import { folderWith, kafka, withServices } from './tools.mjs'
+import { folderWith } from '../../../support/folders.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { withServices } from './tools.mjs'
 
 const k = kafka({}, { ports: ['9092'] })
 const of =

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { kafkaHint, securityHint } from '../../../../www/sdk/node/cli/hints.js'
-import { kafka, withServices } from './tools.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { withServices } from './tools.mjs'
 
 const CREATE = 'kafka-topics.sh --bootstrap-server k:9092 --create --topic'
 const APPLIED = 'the setup commands are applied without running them'

@@ -5,7 +5,8 @@ import { inspect } from 'node:util'
 import { parseEnvFile } from '../../../../www/sdk/node/config/compose/env-file.js'
 import { interpolate } from '../../../../www/sdk/node/config/compose/interpolate.js'
 import { publishedPorts } from '../../../../www/sdk/node/config/compose/ports.js'
-import { kafka, planned, withServices } from './tools.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { planned, withServices } from './tools.mjs'
 
 function variables(values) {
   const missing = []

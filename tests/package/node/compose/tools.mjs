@@ -1,26 +1,12 @@
 // What the tests of compose files share.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { configRefusal, initSync } from '../../../../dist/sdk/tabmq.js'
 import { planOf } from '../../../../www/sdk/node/config/plan.js'
 import { fromRoot } from '../../../support/node.mjs'
-import { scratch } from '../folders/folder-tools.mjs'
+import { folderWith } from '../../../support/folders.mjs'
 
 initSync({ module: readFileSync(fromRoot('dist/sdk/tabmq_bg.wasm')) })
-
-/**
- * Writes files into a new folder. An object is written as JSON, which is YAML, too.
- * @param {import('node:test').TestContext} t
- * @param {Record<string, string | object>} files by their paths in it
- */
-export function folderWith(t, files) {
-  const folder = scratch(t)
-  for (const [name, contents] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true })
-    writeFileSync(join(folder, name), typeof contents === 'string' ? contents : JSON.stringify(contents, null, 2))
-  }
-  return folder
-}
 
 /**
  * The plan for the files `read`, with its warnings, its configs as an object, and its topics as in `--topic`.
@@ -48,6 +34,3 @@ export function planned(t, files, { read = Object.keys(files).slice(0, 1), ...gi
  */
 export const withServices = (t, services, files = {}, given = {}) =>
   planned(t, { 'compose.yml': { services }, ...files }, given)
-
-/** A Kafka service. */
-export const kafka = (environment = {}, more = {}) => ({ image: 'apache/kafka:4.1.0', environment, ...more })

@@ -7,12 +7,19 @@ import amqplib from 'amqplib'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { createCluster } from '../../../../dist/sdk/node.js'
 import { kafkaVersionIn, rabbitmqVersionIn } from '../../../../www/sdk/node/config/services/image-versions.js'
-import { clientOf, sendTomorrow } from '../../../clients/versions/kafka-cases.mjs'
-import { countDeliveries } from '../../../clients/versions/rabbitmq-cases.mjs'
+import {
+  LARGE_BODY,
+  checkDataOfVersion3,
+  clientOf,
+  countDeliveries,
+  fillAsVersion3,
+  sendTomorrow,
+  started,
+  withChannel,
+} from '../../../support/versions.mjs'
 import { defer, open, socketTo, tabmq, until } from '../../../support/node.mjs'
-import { scratch } from '../folders/folder-tools.mjs'
+import { scratch } from '../../../support/folders.mjs'
 import { withServices } from './tools.mjs'
-import { LARGE_BODY, checkDataOfVersion3, fillAsVersion3, started, withChannel } from './version-tools.mjs'
 
 const ONE_BROKER = { brokers: 1, config: {} }
 const DIGEST = `@sha256:${'3'.repeat(64)}`

@@ -5,11 +5,13 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { connectKafka } from '../../../../dist/sdk/node.js'
 import { volumeFolderOf } from '../../../../www/sdk/node/config/volume-folder.js'
-import { configsOf } from '../../options/tools.mjs'
+import { configsOf } from '../../../support/options.mjs'
 import { refusalOf } from '../cli/refusal.mjs'
-import { client } from '../ports/queue-tools.mjs'
+import { client } from '../../../support/queue-ports.mjs'
 import { start } from './access-tools.mjs'
-import { folderWith, kafka, planned } from './tools.mjs'
+import { folderWith } from '../../../support/folders.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { planned } from './tools.mjs'
 
 const mq = (volume, more = {}) => ({ image: 'rabbitmq:4', ports: ['5672'], volumes: [volume], ...more })
 const of = (image, volume, more = {}) => ({ image, volumes: [volume], ...more })

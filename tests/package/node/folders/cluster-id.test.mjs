@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ConfigResourceTypes, createCluster } from '../../../../dist/sdk/node.js'
 import { open } from '../../../support/node.mjs'
-import { configsOf } from '../../options/tools.mjs'
-import { scratch } from './folder-tools.mjs'
+import { configsOf } from '../../../support/options.mjs'
+import { scratch } from '../../../support/folders.mjs'
 
 test('a new cluster gets the clusterId, and a stored one refuses another', async (t) => {
   const dataDir = scratch(t)

@@ -7,7 +7,7 @@ import * as tabmq from '../../../../dist/sdk/node.js'
 import { assertOnlyDamageIsLost, casesOf, optionsOf } from '../../../support/damage-table.mjs'
 import { open } from '../../../support/node.mjs'
 import { fill, nameOf, salvaged, served } from '../../../support/pages/cluster/damage.js'
-import { contentsOf, scratch, valuesOf } from './folder-tools.mjs'
+import { contentsOf, scratch, valuesOf } from '../../../support/folders.mjs'
 
 /** The end of each kind's name, and a text in it. */
 const KINDS = {

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { connectKafka } from '../../../../dist/sdk/node.js'
 import { defer, open, sendTo, tabmq, until } from '../../../support/node.mjs'
-import { configsOf } from '../../options/tools.mjs'
+import { configsOf } from '../../../support/options.mjs'
 import { refusalOf } from '../cli/refusal.mjs'
-import { scratch, valuesOf } from './folder-tools.mjs'
+import { scratch, valuesOf } from '../../../support/folders.mjs'
 
 const ONE = { brokers: 1, config: {} }
 

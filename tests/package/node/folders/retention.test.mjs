@@ -6,10 +6,10 @@ import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { connectKafka, migrate, mirror } from '../../../../dist/sdk/node.js'
 import { defer, fromRoot, tabmq, until } from '../../../support/node.mjs'
-import { side, withPolicy } from '../../migrate/clusters.mjs'
+import { side, withPolicy } from '../../../support/migrate/clusters.mjs'
 import { inProcess } from '../../migrate/source-tools.mjs'
-import { configsOf, warningsOf } from '../../options/tools.mjs'
-import { scratch } from './folder-tools.mjs'
+import { configsOf, warningsOf } from '../../../support/options.mjs'
+import { scratch } from '../../../support/folders.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {Awaited<ReturnType<typeof side>>} Side */

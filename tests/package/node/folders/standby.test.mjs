@@ -6,12 +6,12 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
-import { Peer } from '../../../clients/amqp1/peer.mjs'
-import { bodyOf } from '../../../clients/amqp1/program.mjs'
+import { Peer } from '../../../support/amqp1/peer.mjs'
+import { bodyOf } from '../../../support/amqp1/values.mjs'
 import { defer, freePorts, fromRoot, open, until } from '../../../support/node.mjs'
-import { CHANNEL_CLOSED, HUNG_UP, channelOf, counts, drain, publish, statesOf } from '../../amqp/tools.mjs'
-import { client, fileOf, take, takenPort } from '../ports/queue-tools.mjs'
-import { killRepeatedly, server } from './standby-tools.mjs'
+import { CHANNEL_CLOSED, HUNG_UP, channelOf, counts, drain, publish, statesOf } from '../../../support/amqp.mjs'
+import { client, fileOf, take, takenPort } from '../../../support/queue-ports.mjs'
+import { killRepeatedly, server } from '../../../support/standby.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -12,7 +12,7 @@ import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { defer, open, socketTo } from '../../../support/node.mjs'
 import { Stomp, frameOf } from '../../../support/stomp.mjs'
-import { DEFINITIONS, client, take } from './queue-tools.mjs'
+import { DEFINITIONS, client, take } from '../../../support/queue-ports.mjs'
 
 const users = { app: 'app-secret' }
 const PORTS = { amqpPort: 0, managementPort: 0, stompPort: 0, stompWsPort: 0, openwirePort: 0, activemqAmqpPort: 0 }

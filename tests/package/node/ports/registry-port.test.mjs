@@ -11,8 +11,8 @@ import { test } from 'node:test'
 import { migrate } from '../../../../dist/sdk/node.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { open, tabmq, until } from '../../../support/node.mjs'
-import { scratch } from '../folders/folder-tools.mjs'
-import { takenPort } from './queue-tools.mjs'
+import { scratch } from '../../../support/folders.mjs'
+import { takenPort } from '../../../support/queue-ports.mjs'
 
 /**
  * @param {string} url

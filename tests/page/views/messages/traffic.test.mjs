@@ -5,11 +5,11 @@ import { gzipSync } from 'node:zlib'
 import amqplib from 'amqplib'
 import rhea from 'rhea'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
-import { over, stompjs } from '../../../package/stomp/tools.mjs'
+import { over, stompjs } from '../../../support/stompjs.mjs'
 import { openChromium, until } from '../../../support/browser.mjs'
 import { defer, kafkajs, open } from '../../../support/node.mjs'
 import { becomes, goTo, picture, ready, says, violations } from '../../../support/page.mjs'
-import { submit } from '../queues/queue-tools.mjs'
+import { submit } from '../../../support/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

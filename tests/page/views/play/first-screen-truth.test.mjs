@@ -4,8 +4,9 @@ import { test } from 'node:test'
 import { openChromium, shareRenderer, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { services, stateOf } from '../../services.mjs'
-import { SENTENCE, api, choose, open, openCafe, running, send, submit, texts, waitsIn } from '../queues/queue-tools.mjs'
+import { services, stateOf } from '../../../support/services.mjs'
+import { SENTENCE, api, choose, open, openCafe, running, send, texts, waitsIn } from '../queues/queue-tools.mjs'
+import { submit } from '../../../support/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -6,7 +6,7 @@ import { MOTION, openChromium, shareRenderer, startSite, until } from '../../../
 import { open as openInNode, tabmq } from '../../../support/node.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, violations } from '../../../support/page.mjs'
 import { SENTENCE, api, texts } from '../queues/queue-tools.mjs'
-import { services } from '../../services.mjs'
+import { services } from '../../../support/services.mjs'
 
 shareRenderer('kafka')
 

@@ -8,7 +8,8 @@ import { becomes, ready, says } from '../../../support/page.mjs'
 import { seeded } from '../../../support/seeded.mjs'
 import { checkKafka, checkQueues, logOf } from './claims.mjs'
 import { record } from './client-logs.mjs'
-import { MARKUP, SENTENCE, card, fill, holds, running, texts, waitsIn } from '../queues/queue-tools.mjs'
+import { MARKUP, SENTENCE, card, holds, running, texts, waitsIn } from '../queues/queue-tools.mjs'
+import { fill } from '../../../support/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { shareRenderer } from '../../../support/browser.mjs'
 import { becomes, goTo, picture, says, violations } from '../../../support/page.mjs'
-import { savedBy } from '../services/exported.mjs'
+import { savedBy } from '../../../support/exported-programs.mjs'
 import {
   MARKUP,
   SENTENCE,
@@ -18,11 +18,11 @@ import {
   openCafe,
   running,
   send,
-  submit,
   table,
   texts,
   waitsIn,
 } from './queue-tools.mjs'
+import { submit } from '../../../support/forms.mjs'
 
 shareRenderer('kafka', 'queues')
 

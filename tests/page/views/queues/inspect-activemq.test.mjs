@@ -1,8 +1,8 @@
 // Inspect for ActiveMQ: its queues, topics, subscriptions and schedules, beside STOMP clients.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { folderWith } from '../../../package/node/compose/tools.mjs'
-import { client as amqpClient } from '../../../package/node/ports/queue-tools.mjs'
+import { folderWith } from '../../../support/folders.mjs'
+import { client as amqpClient } from '../../../support/queue-ports.mjs'
 import { defer } from '../../../support/node.mjs'
 import { becomes, goTo, picture, says, violations } from '../../../support/page.mjs'
 import { Stomp } from '../../../support/stomp.mjs'

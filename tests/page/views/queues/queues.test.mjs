@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MOTION, openChromium, shareRenderer, startSite, until } from '../../../support/browser.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, switchTo, violations } from '../../../support/page.mjs'
-import { savedBy } from '../services/exported.mjs'
+import { savedBy } from '../../../support/exported-programs.mjs'
 import {
   MARKUP,
   SENTENCE,
@@ -13,7 +13,6 @@ import {
   card,
   choose,
   drag,
-  fill,
   focused,
   hasDone,
   holds,
@@ -21,10 +20,10 @@ import {
   openCafe,
   running,
   send,
-  submit,
   texts,
   waitsIn,
 } from './queue-tools.mjs'
+import { fill, submit } from '../../../support/forms.mjs'
 
 shareRenderer('kafka', 'queues')
 

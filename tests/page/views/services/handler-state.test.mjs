@@ -6,7 +6,7 @@ import { becomes, goTo, openPage, ready, says } from '../../../support/page.mjs'
 import { killerOf } from '../../../support/processes.mjs'
 import { seeded } from '../../../support/seeded.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { overwriteRows, services, stateOf, storedRows } from '../../services.mjs'
+import { overwriteRows, services, stateOf, storedRows } from '../../../support/services.mjs'
 
 const [FIRST_SEED, SEEDS] = (process.env.TABMQ_STATE_SEEDS ?? '1,1').split(',').map(Number)
 const BROKERS = ['kafka', 'rabbitmq', 'activemq']

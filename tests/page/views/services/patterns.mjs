@@ -3,20 +3,8 @@
 // yet.
 import assert from 'node:assert/strict'
 import { becomes, says } from '../../../support/page.mjs'
-import {
-  add,
-  card,
-  choose,
-  drag,
-  fill,
-  hasDone,
-  holds,
-  running,
-  send,
-  submit,
-  texts,
-  waitsIn,
-} from '../queues/queue-tools.mjs'
+import { add, card, choose, drag, hasDone, holds, running, send, texts, waitsIn } from '../queues/queue-tools.mjs'
+import { fill, submit } from '../../../support/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

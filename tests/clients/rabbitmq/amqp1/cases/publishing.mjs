@@ -1,8 +1,7 @@
 // The outcomes of publishing, a sender's credit, and what arrives.
-import { until } from '../../../amqp1/peer.mjs'
-import { bodyOf } from '../../../amqp1/program.mjs'
+import { until } from '../../../../support/amqp1/peer.mjs'
+import { bodyOf, long, types } from '../../../../support/amqp1/values.mjs'
 import { BARE, isIntact } from '../../../amqp1/samples.mjs'
-import { long, types } from '../../../amqp1/values.mjs'
 
 export default {
   async 'outcomes of publishing'({ peer, ch, queue, log }) {

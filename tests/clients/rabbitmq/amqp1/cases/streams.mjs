@@ -1,7 +1,7 @@
 // Offsets and filters of streams.
-import { anyRefusal, bodyOf } from '../../../amqp1/program.mjs'
+import { anyRefusal } from '../../../amqp1/program.mjs'
+import { bodyOf, described, int, long, symbol, types, ulong } from '../../../../support/amqp1/values.mjs'
 import { LONG_AGO } from '../../../amqp1/samples.mjs'
-import { described, int, long, symbol, types, ulong } from '../../../amqp1/values.mjs'
 
 const named = (name, value) => ({ [name]: described(name, value) })
 const from = (value) => named('rabbitmq:stream-offset-spec', value)

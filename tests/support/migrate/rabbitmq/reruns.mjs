@@ -1,14 +1,14 @@
 // A migration succeeds only if the target matches the source, whatever has happened since the last run.
 import assert from 'node:assert/strict'
 import { connectKafka } from '../../../../dist/sdk/node.js'
-import { defer, until } from '../../../support/node.mjs'
-import { seeded } from '../../../support/seeded.mjs'
-import { assertListed, bodies, named, numbers, setUp } from './support.mjs'
+import { defer, until } from '../../node.mjs'
+import { seeded } from '../../seeded.mjs'
+import { assertListed, bodies, named, numbers, setUp } from './setup.mjs'
 
 /**
  * @typedef {object} Side
- * @property {import('./support.mjs').Client} client
- * @property {ReturnType<typeof import('./support.mjs').apiOf>} api
+ * @property {import('./setup.mjs').Client} client
+ * @property {ReturnType<typeof import('./setup.mjs').apiOf>} api
  * @property {string} vhost
  */
 
@@ -208,7 +208,7 @@ async function change(side, isSource, below) {
 /**
  * Changes both sides between runs. A run that is refused must succeed once the target is rid of what it names.
  * @param {import('node:test').TestContext} t
- * @param {import('./support.mjs').Target} target
+ * @param {import('./setup.mjs').Target} target
  * @param {number} seed
  * @param {number} rounds
  */

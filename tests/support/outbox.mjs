@@ -2,11 +2,11 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { defer, open } from '../../support/node.mjs'
+import { defer, open } from './node.mjs'
 
 /**
  * @typedef {import('node:test').TestContext} TestContext
- * @typedef {import('../../../dist/sdk/node.js').Cluster} Cluster
+ * @typedef {import('../../dist/sdk/node.js').Cluster} Cluster
  * @typedef {object} Order
  * @property {string} id
  * @property {string} key

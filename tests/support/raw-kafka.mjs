@@ -1,6 +1,6 @@
 // A Kafka client that sends the bytes that it is told to.
 import { once } from 'node:events'
-import { socketTo, until } from '../../../support/node.mjs'
+import { socketTo, until } from './node.mjs'
 
 /**
  * @param {number} size in bytes

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import amqplib from 'amqplib'
-import { tabmq, until } from '../../../support/node.mjs'
+import { tabmq, until } from './node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {Awaited<ReturnType<typeof server>>} Server */

@@ -165,3 +165,9 @@ export function showMessage(bytes, names = SECTIONS) {
     .filter((text) => !/^(header|properties|(delivery|annotations|application):\{\})$/.test(text))
     .join(' ')
 }
+
+/** The text of a delivery's body. */
+export const bodyOf = ({ bytes }) =>
+  String(sectionsOf(bytes).find(({ name }) => name === 'data' || name === 'value')?.typed.value)
+
+export const UUID = Buffer.from('00112233445566778899aabbccddeeff', 'hex')

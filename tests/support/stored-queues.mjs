@@ -1,8 +1,8 @@
 // Queues with each kind of record of `__queues`. `fillQueues` runs with a release, `checkQueues` with this build.
 import assert from 'node:assert/strict'
-import { GUEST, client } from '../package/node/ports/queue-tools.mjs'
-import { defer, sendTo, until } from '../support/node.mjs'
-import { Stomp } from '../support/stomp.mjs'
+import { GUEST, client } from './queue-ports.mjs'
+import { defer, sendTo, until } from './node.mjs'
+import { Stomp } from './stomp.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {import('../../dist/sdk/node.js').Cluster} Cluster */

@@ -1,6 +1,6 @@
 // An app without a bundler, for tests of the devtools and the elements.
-import { serve } from '../../../scripts/serve.mjs'
-import { defer, fromRoot, openChromium } from '../../support/browser.mjs'
+import { serve } from '../../scripts/serve.mjs'
+import { defer, fromRoot, openChromium } from './browser.mjs'
 
 export const CSP = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'"
 

@@ -1,7 +1,7 @@
 // The registry's wasm without the package around it, which would hide a trap.
 import { readFileSync } from 'node:fs'
-import * as schemas from '../../../../dist/sdk/schemas.js'
-import { fromRoot } from '../../../support/root.mjs'
+import * as schemas from '../../dist/sdk/schemas.js'
+import { fromRoot } from './root.mjs'
 
 export const { memory } = schemas.initSync({ module: readFileSync(fromRoot('dist/sdk/schemas_bg.wasm')) })
 export const { Schema, readable } = schemas

@@ -1,7 +1,7 @@
 // Fills and reads the clusters between which the tests migrate.
 import { KafkaJSNonRetriableError, decodeBatches } from '../../../dist/sdk/node.js'
-import { open, until } from '../../support/node.mjs'
-import { entriesOf } from '../options/tools.mjs'
+import { open, until } from '../node.mjs'
+import { entriesOf } from '../options.mjs'
 
 /** With a short `log.cleaner.backoff.ms`, such a topic loses outdated records and tombstones at once. */
 export const EAGER_COMPACTION = {

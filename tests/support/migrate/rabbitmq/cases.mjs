@@ -1,5 +1,5 @@
 // Migrations to a RabbitMQ-compatible broker. tests/package/migrate/rabbitmq.test.mjs runs them with tabmq as the
-// target, and compare.mjs with RabbitMQ.
+// target, and tests/clients/migrate/rabbitmq/compare.mjs with RabbitMQ.
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { createConnection } from 'node:net'
@@ -7,13 +7,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connectKafka } from '../../../../dist/sdk/node.js'
 import { publishAll } from '../../../../www/sdk/node/migrate/rabbitmq/publisher.js'
-import { defer, tabmq, until } from '../../../support/node.mjs'
-import { seeded } from '../../../support/seeded.mjs'
+import { defer, tabmq, until } from '../../node.mjs'
+import { seeded } from '../../seeded.mjs'
 import { Peer } from '../../amqp1/peer.mjs'
 import { asRabbitMq43 } from './refusals.mjs'
-import { assertListed, bodies, clientOf, named, numbers, openSource, setUp, urlOf } from './support.mjs'
+import { assertListed, bodies, clientOf, named, numbers, openSource, setUp, urlOf } from './setup.mjs'
 
-/** @typedef {(t: import('node:test').TestContext, target: import('./support.mjs').Target) => Promise<void>} Case */
+/** @typedef {(t: import('node:test').TestContext, target: import('./setup.mjs').Target) => Promise<void>} Case */
 
 const ALL = { configure: '.*', write: '.*', read: '.*' }
 const QUORUM = { arguments: { 'x-queue-type': 'quorum' } }
@@ -22,7 +22,7 @@ const FROM_START = { 'x-stream-offset': 'first' }
 
 /**
  * An app's start.
- * @param {import('./support.mjs').Client} client
+ * @param {import('./setup.mjs').Client} client
  */
 async function declareShop(client) {
   await client.assertExchange('shop', 'topic')
@@ -231,7 +231,7 @@ export const MORE = {
     }
     await client.assertExchange('by-header', 'headers', { alternateExchange: 'amq.fanout' })
     await client.bindExchange('parts', 'by-header', '', { 'x-match': 'all', size: { '!': 'long', value: 2 ** 40 } })
-    const spread = async (/** @type {import('./support.mjs').Client} */ to) => {
+    const spread = async (/** @type {import('./setup.mjs').Client} */ to) => {
       for (const key of numbers(0, 20)) await to.send('by-header', key, [key], { headers: { size: 2 ** 40 } })
       return [bodies(await to.take('z')), bodies(await to.take('a')), bodies(await to.take('m'))]
     }
@@ -553,7 +553,7 @@ export const MORE = {
 /**
  * Kills the command when the target has each of some seeded numbers of messages.
  * @param {import('node:test').TestContext} t
- * @param {import('./support.mjs').Target} target
+ * @param {import('./setup.mjs').Target} target
  * @param {number} kills
  */
 export async function survivesKills(t, target, kills) {

@@ -1,5 +1,5 @@
 // The page's services, for tests: through their form, or through their API where the form is not the subject.
-import { submit } from './views/queues/queue-tools.mjs'
+import { submit } from './forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

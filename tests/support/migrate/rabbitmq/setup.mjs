@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import amqplib from 'amqplib'
 import { createCluster, migrate } from '../../../../dist/sdk/node.js'
-import { defer, until } from '../../../support/node.mjs'
+import { defer, until } from '../../node.mjs'
 
 /**
  * @typedef {import('node:test').TestContext} TestContext

@@ -1,6 +1,6 @@
 // Projects with Compose's rarer features, and what `docker compose config` makes of them. `make compare` checks that.
 import { join } from 'node:path'
-import { folderWith } from './tools.mjs'
+import { folderWith } from '../folders.mjs'
 
 const k = (keys = '', tag = '') => `services:\n  k: ${tag} { image: i, ${keys} }\n`
 const a = (value, keys = '', tag = '') => k(`environment: { A: ${value} }, ${keys}`, tag)
@@ -105,3 +105,6 @@ export const summary = (services) =>
     )
     .sort()
     .join('; ')
+
+/** A Kafka service. */
+export const kafka = (environment = {}, more = {}) => ({ image: 'apache/kafka:4.1.0', environment, ...more })

@@ -4,16 +4,16 @@ import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import { amqplibProgram } from '../../../../www/js/views/share/programs/amqplib.js'
-import { kafkajsProgram } from '../../../../www/js/views/share/programs/kafkajs.js'
-import { stompjsProgram } from '../../../../www/js/views/share/programs/stompjs.js'
-import { resultFile } from '../../../support/browser.mjs'
-import { defer, open, until } from '../../../support/node.mjs'
-import { goTo } from '../../../support/page.mjs'
+import { amqplibProgram } from '../../www/js/views/share/programs/amqplib.js'
+import { kafkajsProgram } from '../../www/js/views/share/programs/kafkajs.js'
+import { stompjsProgram } from '../../www/js/views/share/programs/stompjs.js'
+import { resultFile } from './browser.mjs'
+import { defer, open, until } from './node.mjs'
+import { goTo } from './page.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-/** @param {import('../../../../www/js/setups/scenario.js').Scenario} scenario */
+/** @param {import('../../www/js/setups/scenario.js').Scenario} scenario */
 export function programOf(scenario) {
   if (scenario.broker === 'kafka') return kafkajsProgram(scenario)
   return scenario.broker === 'rabbitmq' ? amqplibProgram(scenario.rabbitmq[0]) : stompjsProgram(scenario.activemq[0])

@@ -2,12 +2,12 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import amqplib from 'amqplib'
-import { openQueues } from '../../../dist/sdk/amqp.node.js'
-import { startSite } from '../../support/browser.mjs'
-import { defer, fromRoot, open } from '../../support/node.mjs'
+import { openQueues } from '../../dist/sdk/amqp.node.js'
+import { startSite } from './browser.mjs'
+import { defer, fromRoot, open } from './node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
-/** @typedef {import('../../../www/sdk/amqp.js').Queues} Queues */
+/** @typedef {import('../../www/sdk/amqp.js').Queues} Queues */
 
 /** amqplib's errors for a publish without a confirm, whether the channel closes before or after it is sent. */
 export const CHANNEL_CLOSED = /channel closed$/i
@@ -122,7 +122,7 @@ export const startShopSite = (t) =>
 
 /**
  * A new tab. `tab.name(…)` calls a function of tests/support/pages/queues/queues.js in it.
- * @param {Awaited<ReturnType<typeof import('../../support/browser.mjs').openChromium>>} browser
+ * @param {Awaited<ReturnType<typeof import('./browser.mjs').openChromium>>} browser
  * @param {{ url: string }} site
  */
 export async function openTab(browser, site) {
@@ -131,7 +131,7 @@ export async function openTab(browser, site) {
     page.evaluate(async ([name, args]) => (await import('/pages/queues/queues.js'))[name](...args), [name, args])
   /** @type {object} */
   const own = { page, then: undefined }
-  return /** @type {{ page: typeof page } & typeof import('../../support/pages/queues/queues.js')} */ (
+  return /** @type {{ page: typeof page } & typeof import('./pages/queues/queues.js')} */ (
     new Proxy(own, { get: (_, name) => (name in own ? own[name] : (...args) => call(name, args)) })
   )
 }

@@ -1,6 +1,6 @@
 // An AMQP 1.0 client that sends the frames it is told to, and hides nothing of the answers.
 import { connect } from 'node:net'
-import { untilWith } from '../../support/pages/until.js'
+import { untilWith } from '../pages/until.js'
 import { encode, encodeMessage, fieldsOf, make, show, types } from './values.mjs'
 
 export const until = untilWith({ timeoutMs: Number(process.env.AMQP1_WAIT_MS ?? 20_000), pauseMs: 1 })

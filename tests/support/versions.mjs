@@ -1,16 +1,17 @@
 // What the tests of the brokers' versions share.
 import assert from 'node:assert/strict'
 import amqplib from 'amqplib'
-import { countDeliveries } from '../../../clients/versions/rabbitmq-cases.mjs'
-import { sendTomorrow } from '../../../clients/versions/kafka-cases.mjs'
-import { tabmq, until } from '../../../support/node.mjs'
-import { valuesOf } from '../folders/folder-tools.mjs'
-import { folderWith } from './tools.mjs'
+import { connectKafka, logLevel } from '../../dist/sdk/node.js'
+import { defer, tabmq, until } from './node.mjs'
+import { folderWith, valuesOf } from './folders.mjs'
 
-/** @typedef {import('../../../../dist/sdk/node.js').Cluster} Cluster */
+/** @typedef {import('../../dist/sdk/node.js').Cluster} Cluster */
 
 /** More than RabbitMQ 4 takes. */
 export const LARGE_BODY = Buffer.alloc(17 << 20, 'a large body ')
+/** A test must end although a message has no delivery limit. */
+export const DELIVERIES_MAX = 30
+const DAY_MS = 86_400_000
 
 /**
  * Runs the command on free ports until it is ready.
@@ -84,4 +85,44 @@ export async function checkDataOfVersion3(cluster, channel) {
   assert.equal(retried && String(retried.content), 'order')
   assert.ok(large && large.content.equals(LARGE_BODY))
   channel.nackAll()
+}
+
+/**
+ * A connection, and a topic name of its own.
+ * @param {import('node:test').TestContext} t
+ * @param {string} address
+ */
+export async function clientOf(t, address) {
+  const kafka = await connectKafka({ brokers: [address], logLevel: logLevel.NOTHING })
+  defer(t, () => kafka.close())
+  return { kafka, topic: crypto.randomUUID() }
+}
+
+/**
+ * Resolves with 'stored', or with the type of the error.
+ * @param {{ kafka: Pick<ReturnType<Cluster['kafka']>, 'admin' | 'producer'>, topic: string }} client
+ * @param {{ name: string, value: string }[]} [configEntries] of the topic, if it is new
+ */
+export async function sendTomorrow({ kafka, topic }, configEntries = []) {
+  await kafka.admin().createTopics({ topics: [{ topic, numPartitions: 1, configEntries }] })
+
+  const messages = [{ value: 'forecast', timestamp: String(Date.now() + DAY_MS) }]
+  const sending = kafka.producer().send({ topic, messages })
+  return sending.then(
+    () => 'stored',
+    (error) => error.type,
+  )
+}
+
+/**
+ * Returns a message to its queue until it is gone.
+ * @param {{ channel: import('amqplib').Channel, queue: string }} client
+ */
+export async function countDeliveries({ channel, queue }) {
+  for (let count = 0; count < DELIVERIES_MAX; count++) {
+    const message = await channel.get(queue)
+    if (!message) return count
+    channel.nack(message)
+  }
+  return DELIVERIES_MAX
 }

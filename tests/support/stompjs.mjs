@@ -1,9 +1,9 @@
 // What the tests of the doors for ActiveMQ's clients share.
 import { Client } from '@stomp/stompjs'
 import WebSocket from 'ws'
-import { startSite } from '../../support/browser.mjs'
-import { defer, fromRoot } from '../../support/node.mjs'
-import { connect } from '../../support/pages/queues/stompjs.js'
+import { startSite } from './browser.mjs'
+import { defer, fromRoot } from './node.mjs'
+import { connect } from './pages/queues/stompjs.js'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

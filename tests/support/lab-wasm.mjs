@@ -1,8 +1,8 @@
 // The Lab's wasm in Node. Importing this fills the page's `RULES`, as an engine does.
 import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { RULES, fieldsOf } from '../../../www/js/lab/commands.js'
-import { fromRoot } from '../../support/root.mjs'
+import { RULES, fieldsOf } from '../../www/js/lab/commands.js'
+import { fromRoot } from './root.mjs'
 
 export const lab = await import(pathToFileURL(fromRoot('dist/lab/lab.js')).href)
 lab.initSync({ module: readFileSync(fromRoot('dist/lab/lab_bg.wasm')) })

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import amqplib from 'amqplib'
-import { defer, open, tabmq, until } from '../../../support/node.mjs'
+import { defer, open, tabmq, until } from './node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -1,12 +1,12 @@
 // For the tests of options and configs.
-import { sectionOf } from '../../docs/pages.mjs'
+import { sectionOf } from './markdown.mjs'
 
 /** @param {Record<string, unknown>} configs */
 export const entriesOf = (configs) => Object.entries(configs).map(([name, value]) => ({ name, value: String(value) }))
 
 /**
  * The configs in effect.
- * @param {import('../../../dist/sdk/node.js').Admin} admin
+ * @param {import('../../dist/sdk/node.js').Admin} admin
  * @param {string} name
  */
 export async function configsOf(admin, name, type = 2) {

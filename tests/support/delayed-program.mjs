@@ -1,11 +1,11 @@
 // What a saved program must do with delays, headers and a message's facts, on tabmq and on the real brokers.
 /** @import { TestContext } from 'node:test' */
-/** @import { Broker } from '../../../../www/js/services/types.js' */
+/** @import { Broker } from '../../www/js/services/types.js' */
 import assert from 'node:assert/strict'
-import { read } from '../../../../www/js/setups/scenario.js'
-import { translate } from '../../../../www/js/setups/translate.js'
-import { until } from '../../../support/node.mjs'
-import { programOf, runProgram } from './exported.mjs'
+import { read } from '../../www/js/setups/scenario.js'
+import { translate } from '../../www/js/setups/translate.js'
+import { until } from './node.mjs'
+import { programOf, runProgram } from './exported-programs.mjs'
 
 const PRINT = `const { text, key, attempt, sendId, headers, timestamp } = message
 console.log(JSON.stringify({ text, key, attempt, sendId, headers, waited: Date.now() - timestamp }))`

@@ -1,9 +1,9 @@
-// For the tests of data folders.
-import { mkdtempSync, readFileSync, readdirSync, statSync } from 'node:fs'
+// Temporary folders, and what the tests of data folders read from them.
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { defer } from '../../../support/node.mjs'
+import { dirname, join } from 'node:path'
+import { defer } from './node.mjs'
 
 /**
  * A folder that is deleted after the test.
@@ -32,7 +32,7 @@ export const contentsOf = (folder) => filesIn(folder).map((name) => [name, readF
 
 /**
  * The values of a topic, up to its end.
- * @param {Pick<import('../../../../dist/sdk/node.js').Cluster, 'kafka'>} cluster
+ * @param {Pick<import('../../dist/sdk/node.js').Cluster, 'kafka'>} cluster
  * @param {string} topic
  */
 export async function valuesOf(cluster, topic) {
@@ -45,4 +45,18 @@ export async function valuesOf(cluster, topic) {
   for await (const { message } of kafka.consumer({ topic, from: 'earliest' }))
     if (values.push(Buffer.from(message.value ?? [])) === count) break
   return values
+}
+
+/**
+ * Writes files into a new folder. An object is written as JSON, which is YAML, too.
+ * @param {import('node:test').TestContext} t
+ * @param {Record<string, string | object>} files by their paths in it
+ */
+export function folderWith(t, files) {
+  const folder = scratch(t)
+  for (const [name, contents] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), typeof contents === 'string' ? contents : JSON.stringify(contents, null, 2))
+  }
+  return folder
 }
