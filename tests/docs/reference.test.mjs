@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { ROOT, read, sectionOf, spansOf } from './pages.mjs'
+import { ROOT, read, sectionOf, spansOf } from '../support/markdown.mjs'
 
 const API = 'docs/reference/api.md'
 
@@ -129,7 +129,7 @@ test('Rust, JavaScript and the page of formats have the same versions', () => {
     ],
     [
       ['src/queues/server/jobs/frame.rs', constant('VERSION')],
-      ['www/sdk/base/versions.js', constant('JOBS_VERSION')],
+      ['www/sdk/jobs/frames.js', constant('FRAME_VERSION')],
     ],
   ]) {
     const versions = places.map(

@@ -4,16 +4,15 @@ import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
-import { Peer } from '../clients/amqp1/peer.mjs'
-import { showMessage } from '../clients/amqp1/values.mjs'
-import { checkDataOfVersion3, fillAsVersion3, withChannel } from '../package/node/compose/version-tools.mjs'
-import { scratch } from '../package/node/folders/folder-tools.mjs'
-import { fromRoot, openChromium } from '../support/browser.mjs'
+import { Peer } from '../support/amqp1/peer.mjs'
+import { showMessage } from '../support/amqp1/values.mjs'
+import { checkDataOfVersion3, fillAsVersion3, withChannel } from '../support/versions.mjs'
+import { scratch } from '../support/folders.mjs'
+import { fromRoot, openChromium, until } from '../support/browser.mjs'
 import { defer } from '../support/defer.mjs'
 import { open } from '../support/node.mjs'
 import { says } from '../support/page.mjs'
-import { DEPLOYMENTS, startApp, uploadsAll } from './deployments.mjs'
-import { RELEASES, inTab, since, startRelease } from './harness.mjs'
+import { RELEASES, inTab, startRelease } from '../support/releases.mjs'
 
 const buildOf = (commit) =>
   execFileSync(process.execPath, [fromRoot('scripts/build-release.mjs'), commit], {
@@ -30,17 +29,17 @@ for (const commit of OLDER)
     // The page of an older release has an inline import map.
     const browser = await openChromium(t, { options: { bypassCSP: true } })
     const page = await browser.open(`${site.url}/?lang=en#/share?scenario=${seal('{"brokers":3}')}`)
-    await says(page, '[data-scenario=bad]', /(version|format) 4/)
+    await says(page, '[data-scenario=bad]', /(version|format) 6/)
   })
 
-/** Returns a function that opens a tab of a build. All tabs have one origin. */
-async function tabsOf(t) {
+/** Returns a function that opens a tab of a build, which is deployed from then on. All tabs have one origin. */
+async function tabsOf(t, script = 'shop') {
   const site = await startRelease(t)
   const browser = await openChromium(t)
   return async (dist) => {
     site.deploy(dist)
     const page = await browser.open(site.blank)
-    await page.evaluate(async () => void (await import('/releases/shop.js')))
+    await page.evaluate(async (script) => void (await import(`/releases/${script}.js`)), script)
     return page
   }
 }
@@ -70,46 +69,77 @@ for (const commit of OLDER)
     assert.deepEqual(await inTab(again, 'shop', 'contents'), contents)
   })
 
-for (const commit of RELEASES.slice(OLDER.length))
-  test(`tabs of ${commit} and of this build share a cluster, and take it over from each other`, async (t) => {
-    const released = buildOf(commit)
-    const tabOf = await tabsOf(t)
-    let owner = await tabOf(released)
-    const contents = await inTab(owner, 'shop', 'fill')
-    await inTab(owner, 'shop', 'open')
-    for (const dist of [fromRoot('dist'), released]) {
-      const next = await tabOf(dist)
-      assert.equal(await inTab(next, 'shop', 'open'), 'joined')
-      assert.deepEqual(await inTab(next, 'shop', 'contents'), contents)
-      await owner.close()
-      owner = next
-      await owner.waitForFunction(() => globalThis.cluster.role === 'owner')
-      assert.deepEqual(await inTab(owner, 'shop', 'contents'), contents)
+const LAST = RELEASES[RELEASES.length - 1]
+const REFUSED = /open in another tab, and that tab has another version of tabmq: reload .* \(takeOver: true\)/
+
+const album = (page, name, ...args) => inTab(page, 'uploads', name, ...args)
+const closes = (page) => until('the tab has closed the cluster', async () => (await album(page, 'role')) === 'closed')
+
+/** Stops the thread of a page, and returns a function that lets it go on. */
+async function freeze(page) {
+  const devtools = await page.context().newCDPSession(page)
+  await devtools.send('Debugger.enable')
+  const pausing = new Promise((resolve) => devtools.once('Debugger.paused', resolve))
+  await page.evaluate('void setTimeout(() => { debugger })')
+  await pausing
+  return () => devtools.send('Debugger.resume')
+}
+
+for (const [title, from, to, isFrozen] of [
+  ['this build takes over from the last release', LAST, null, false],
+  ['this build takes over from frozen tabs of the last release', LAST, null, true],
+  ['the last release takes over from this build', null, LAST, false],
+])
+  test(`after a refusal, ${title}, and no record or job is lost`, { timeout: 180_000 }, async (t) => {
+    const [before, after] = [from, to].map((commit) => (commit ? buildOf(commit) : fromRoot('dist')))
+    const tabOf = await tabsOf(t, 'uploads')
+    const earlier = []
+    for (const number of [1, 2]) {
+      const page = await tabOf(before)
+      await album(page, 'open')
+      await album(page, 'add', number)
+      earlier.push(page)
     }
+    await album(earlier[1], 'beginUpload')
+
+    const tab = await tabOf(after)
+    await assert.rejects(album(tab, 'open'), REFUSED)
+    await album(earlier[1], 'add', 3)
+
+    const resumes = isFrozen ? await Promise.all(earlier.map(freeze)) : []
+    await album(tab, 'open', { takeOver: true })
+    await album(tab, 'add', 4)
+    for (const resume of resumes) await resume()
+    for (const page of earlier) {
+      await closes(page)
+      await assert.rejects(album(page, 'add', 5), /closed/)
+      if (!from) assert.match(await album(page, 'whyClosed'), REFUSED)
+    }
+
+    // The tabs that were replaced are still open, and must not inherit the cluster.
+    const next = await tabOf(after)
+    await album(next, 'open')
+    await tab.close()
+    await album(next, 'work')
+    await until('no job is left', async () => Object.values(await album(next, 'counts')).every((count) => count === 0))
+    assert.deepEqual(await album(next, 'uploads'), [1, 2, 3, 4])
+    assert.deepEqual(await album(next, 'captions'), [1, 2, 3, 4])
+    assert.equal(await album(next, 'role'), 'owner')
   })
 
-/** The releases with this build's `JOBS_VERSION`. Earlier ones can't share their jobs with it. */
-const SAME_JOBS = since('1dd14190')
-
-for (const commit of since('75605cbf').filter((release) => !SAME_JOBS.includes(release)))
-  for (const [title, deployment] of Object.entries(DEPLOYMENTS))
-    test(`beside ${commit}, ${title}`, async (t) => deployment(await startApp(t, buildOf(commit))))
-
-for (const commit of SAME_JOBS)
-  test(`tabs of ${commit} and of this build share their jobs, whichever has the cluster`, async (t) => {
-    const { oldTab, newTab } = await startApp(t, buildOf(commit))
-    const old = await oldTab()
-    assert.equal(await old('start'), 'works')
-    const today = await newTab()
-    assert.equal(await today('start'), 'works')
-    assert.deepEqual([await old('add', 1), await today('add', 2)], ['works', 'works'])
-
-    await today('open', { takeOver: true })
-    assert.equal(await today('start'), 'works')
-    assert.deepEqual([await old('add', 3), await today('add', 4)], ['works', 'works'])
-    assert.deepEqual([await old('role'), await today('role')], ['joined', 'owner'])
-    await uploadsAll(today, [1, 2, 3, 4])
-  })
+test('this build and the last release refuse to join a cluster of the other in Node', async (t) => {
+  const [today, released] = await Promise.all(
+    [fromRoot('dist'), buildOf(LAST)].map((dist) => import(pathToFileURL(`${dist}/sdk/node.js`).href)),
+  )
+  for (const [owner, page] of [
+    [today, released],
+    [released, today],
+  ]) {
+    const cluster = await owner.createCluster({ brokers: 1 })
+    defer(t, () => cluster.close())
+    await assert.rejects(page.joinCluster(await cluster.ui()), /tabmq than the command: reload the page/)
+  }
+})
 
 test('0.5.0 refuses a message that AMQP 1.0 has modified, and leaves it as it is', async (t) => {
   const dataDir = scratch(t)

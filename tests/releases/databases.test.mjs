@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { DATABASE_VERSION } from '../../www/sdk/base/versions.js'
 import { formatsOf } from './formats.mjs'
-import { RELEASES, inTab, largeJobOf, since, startRelease, storedBy } from './harness.mjs'
+import { RELEASES, inTab, largeJobOf, since, startRelease, storedBy } from '../support/releases.mjs'
 import { RAN } from './pages/jobs.js'
 import { LARGE_RAN } from './pages/large-job.js'
 import { ENGINES, fromRoot, openChromium } from '../support/browser.mjs'
@@ -154,14 +154,14 @@ test('tabs of two versions do not join, and say which one to reload', LONG, asyn
   const { site, browser, page } = await withDatabases(t, [])
   const old = await browser.open(site.blank)
   await old.evaluate(releasedOwner)
-  await assert.rejects(inTab(page, 'shop', 'open'), /another version of tabmq: reload the other tab/)
+  await assert.rejects(inTab(page, 'shop', 'open'), /another version of tabmq: .* reload the other tab/)
   const shown = await openPage(browser, site, { query: 'lang=en&name=shop' })
   await says(shown, '[data-failure=otherTab]', /Reload the other tab/)
   await picture(shown, 'other-version.png')
   await old.reload()
   assert.equal(await inTab(page, 'shop', 'open'), 'owner')
 
-  for (const version of [undefined, '99.99']) {
+  for (const version of [undefined, '1.9']) {
     const answer = await old.evaluate((version) => {
       const channel = new BroadcastChannel('tabmq/shop')
       channel.postMessage({ type: 'seek', tab: 'old', meeting: 'm', version })

@@ -1,6 +1,6 @@
 // The queue server's worker: loads the module that the host has compiled, and passes the host's messages to the server.
 import init, { throwPanics } from './queues.js'
-import { QUEUES_VERSION, otherScript } from './base/index.js'
+import { PACKAGE_VERSION, otherScript } from './base/index.js'
 import { Driver } from './amqp/index.js'
 
 /**
@@ -16,7 +16,7 @@ self.onmessage = async ({ data, ports }) => {
   const message = data
   if (message.type !== 'open') return driver?.handleMessage(message, ports[0])
   try {
-    if (message.version !== QUEUES_VERSION) throw new WebAssembly.LinkError()
+    if (message.version !== PACKAGE_VERSION) throw new WebAssembly.LinkError()
     const { memory } = await init({ module_or_path: message.module })
     throwPanics()
     driver?.free()

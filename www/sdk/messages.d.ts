@@ -21,7 +21,7 @@ export interface FaultHasHit {
 
 /** From the owner's page to a broker's worker. Before the worker's `ready`, only `open` is sent. */
 export type ToBroker =
-  | { type: 'open'; version: number; module: WebAssembly.Module; config: object; pulse: string | null }
+  | { type: 'open'; version: string; module: WebAssembly.Module; config: object; pulse: string | null }
   /** With a port. The peer has the other end. */
   | { type: 'connectPeer'; broker: number }
   | { type: 'disconnectPeer'; broker: number }
@@ -82,8 +82,8 @@ export interface ToAcceptor {
 export type FromBroker =
   /** The worker's script runs: see platform/workers.js. */
   | { type: 'loaded' }
-  | { type: 'ready'; version: number }
-  | { type: 'failed'; version: number; reason?: string; coded?: import('./events.js').Coded }
+  | { type: 'ready'; version: string }
+  | { type: 'failed'; version: string; reason?: string; coded?: import('./events.js').Coded }
   /** `fenced`: storage reported that another tab owns the cluster. `dataDeleted`: the cluster's data was deleted. */
   | { type: 'crashed'; reason: string; fenced?: boolean; dataDeleted?: boolean }
   | { type: 'stopped' }
@@ -162,10 +162,9 @@ export type FromOwner =
   | {
       type: 'welcome'
       version: string
-      jobsVersion?: number
       tab: string
       epoch: number
-      unstoredSettings?: import('./cluster/settings.js').UnstoredSettings
+      unstoredSettings: import('./cluster/settings.js').UnstoredSettings
       known: any
       reach: Reachability
     }
@@ -214,8 +213,8 @@ export interface JobsLink {
 /** From the page to the worker that it has lent a client. */
 export type FromLender =
   /** Precedes `hello`, which a shared worker or a service worker can't receive because of its module. */
-  | { type: 'details'; version: number; servers: string[]; wasmUrl?: string; storedAs?: string; host?: string }
-  | { type: 'hello'; version: number; module: WebAssembly.Module; servers: string[] }
+  | { type: 'details'; version: string; servers: string[]; wasmUrl?: string; storedAs?: string; host?: string }
+  | { type: 'hello'; version: string; module: WebAssembly.Module; servers: string[] }
   /** The connection was refused, or its broker is gone. */
   | { type: 'closed'; id: number }
   /** The same as in `ClusterEnd`, at each change. */

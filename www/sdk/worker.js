@@ -12,7 +12,7 @@ import init, {
   trimLogs,
   useFaults,
 } from './tabmq.js'
-import { MESSAGES_VERSION, TurnCounter, because, countGarbage, otherScript } from './base/index.js'
+import { PACKAGE_VERSION, TurnCounter, because, countGarbage, otherScript } from './base/index.js'
 import {
   FaultSlots,
   PostedFaults,
@@ -43,7 +43,7 @@ self.onmessage = async ({ data: message, ports }) => {
   switch (data.type) {
     case 'open':
       try {
-        if (data.version !== MESSAGES_VERSION) throw new Error(otherScript('worker.js').text)
+        if (data.version !== PACKAGE_VERSION) throw new Error(otherScript('worker.js').text)
         const wasm = await init({ module_or_path: data.module })
         faults = new PostedFaults(post)
         const slots = data.config.faults ? new FaultSlots(data.config.faults) : faults
@@ -56,10 +56,10 @@ self.onmessage = async ({ data: message, ports }) => {
         // The first records would otherwise wait for the reserve.
         reserve?.admits(0).catch(() => {})
         if (data.pulse) pulse = answerPings(data.pulse)
-        post({ type: 'ready', version: MESSAGES_VERSION })
+        post({ type: 'ready', version: PACKAGE_VERSION })
       } catch (error) {
         const isOther = error instanceof WebAssembly.LinkError
-        post({ type: 'failed', version: MESSAGES_VERSION, ...because(isOther ? otherScript('worker.js') : error) })
+        post({ type: 'failed', version: PACKAGE_VERSION, ...because(isOther ? otherScript('worker.js') : error) })
       }
       break
     case 'connectPeer':

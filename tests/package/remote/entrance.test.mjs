@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { serialize } from '@ungap/structured-clone'
 import { WebSocket, WebSocketServer } from 'ws'
 import { connectKafka, joinCluster } from '../../../dist/sdk/node.js'
+import { PACKAGE_VERSION } from '../../../www/sdk/base/versions.js'
 import { defer, gateway, open, socketTo, until } from '../../support/node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
@@ -66,7 +67,7 @@ for (const [name, start] of Object.entries(COMMANDS))
     for (const protocols of [[], ['tabmq.2', 'tabmq.1']]) {
       const used = url()
       const { socket, hello, closed } = await page(t, used, { host: `localhost:${port}`, protocols })
-      assert.deepEqual([hello.version, socket.protocol], [1, protocols[1] ?? ''])
+      assert.deepEqual([hello.version, socket.protocol], [name === 'ui' ? PACKAGE_VERSION : 1, protocols[1] ?? ''])
       socket.send(Buffer.alloc(256 * 1024))
       socket.ping()
       await once(socket, 'pong')
@@ -84,7 +85,7 @@ test('with --host 0.0.0.0, IP addresses and the hosts of --origin are admitted, 
 
 test('a page works with a command that names no version, and says what to do about a newer one', async (t) => {
   const real = await COMMANDS.pipe(t)
-  /** @type {number | undefined} */
+  /** @type {number | string | undefined} */
   let version
   // Passes everything on, and changes the hello.
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket) => {
@@ -102,8 +103,11 @@ test('a page works with a command that names no version, and says what to do abo
   version = 2
   const refusal = { name: 'KafkaJSConnectionError', retriable: false, message: /older tabmq .*: reload the page/ }
   await assert.rejects(connectKafka({ url: `ws://${at}/pipe/x` }), refusal)
-  await assert.rejects(joinCluster(`http://${at}/?join=x`), refusal)
   await assert.rejects((await oneBroker(t)).attach(`ws://${at}/attach/x`), refusal)
+
+  // Up to 0.8.0, the hello of --ui has the version 1.
+  for (version of [1, '99.0.0'])
+    await assert.rejects(joinCluster(`http://${at}/?join=x`), { ...refusal, message: /another version of tabmq/ })
 })
 
 test('100 pages are admitted, and one more when one has left', async (t) => {

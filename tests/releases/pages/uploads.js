@@ -1,6 +1,5 @@
-// An app that uploads photos, for tabs of any release since 0.5.0.
-import { openQueues } from '/sdk/amqp.js'
-import { TabmqClusterInUseError, createCluster } from '/sdk/index.js'
+// An app that uploads photos, for tabs of this build and of the last release.
+import { createCluster } from '/sdk/index.js'
 import { openJobs } from '/sdk/jobs.js'
 
 const PHOTO_BYTES = 300_000
@@ -8,29 +7,39 @@ const uploaded = []
 let cluster
 let jobs
 
-/** @param {Promise<unknown>} call */
-const outcomeOf = (call) =>
-  call.then(
-    () => 'works',
-    (error) => (error instanceof TabmqClusterInUseError ? 'in use' : error.message),
-  )
-
 export async function open(options = {}) {
-  await cluster?.close()
   cluster = await createCluster({ name: 'album', brokers: 1, ...options })
+  jobs = await openJobs(cluster, 'uploads')
+  await cluster
+    .kafka()
+    .admin()
+    .createTopics({ topics: [{ topic: 'captions', numPartitions: 1 }] })
 }
 
 export const role = () => cluster.role
-export const takeOver = () => cluster.takeOver()
-export const queues = () => outcomeOf(openQueues(cluster))
-export const start = () => outcomeOf(openJobs(cluster, 'uploads').then((opened) => (jobs = opened)))
+export const whyClosed = () => cluster.closed.reason.message
 export const counts = () => jobs.counts()
 export const uploads = () => uploaded.toSorted()
 
-/** Adds a photo whose bytes are all `number`. */
-export function add(number) {
+/** Adds a photo whose bytes are all `number`, and a record with that number. */
+export async function add(number) {
   const file = new File([new Uint8Array(PHOTO_BYTES).fill(number)], 'photo.jpg')
-  return outcomeOf(jobs.add({ number, file }))
+  await jobs.add({ number, file })
+  await cluster
+    .kafka()
+    .producer()
+    .send({ topic: 'captions', messages: [{ value: String(number) }] })
+}
+
+export async function captions() {
+  const kafka = cluster.kafka()
+  const [{ high }] = await kafka.admin().fetchTopicOffsets('captions')
+  const numbers = []
+  for await (const { message } of kafka.consumer({ topic: 'captions', from: 'earliest' })) {
+    numbers.push(Number(new TextDecoder().decode(message.value)))
+    if (Number(message.offset) + 1 === Number(high)) break
+  }
+  return numbers
 }
 
 export function work() {
@@ -49,19 +58,4 @@ export function beginUpload() {
       return new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
     })
   })
-}
-
-/** Opens the jobs in a Web Worker. */
-export function startInWorker() {
-  const source = `
-    import { TabmqClusterInUseError, clientOf } from '${location.origin}/sdk/index.js'
-    import { openJobs } from '${location.origin}/sdk/jobs.js'
-    onmessage = async ({ data }) => openJobs(await clientOf(data), 'uploads').then(
-      () => postMessage('works'),
-      (error) => postMessage(error instanceof TabmqClusterInUseError ? 'in use' : error.message),
-    )`
-  const worker = new Worker(URL.createObjectURL(new Blob([source], { type: 'text/javascript' })), { type: 'module' })
-  const { port } = cluster.lend()
-  worker.postMessage(port, [port])
-  return new Promise((resolve) => (worker.onmessage = ({ data }) => resolve(data)))
 }

@@ -36,7 +36,7 @@ export interface HoldResult {
 
 /** From a tab to the router. */
 export type ToRouter =
-  | { type: 'join'; jobsVersion?: number }
+  | { type: 'join' }
   | { type: 'leave' }
   | { type: 'pong' }
   /** The host has done what the route with this `step` asks for. */
@@ -112,7 +112,7 @@ export interface JournalHost {
 
 /** What the queues need of a cluster's tab (tabs/queue-link.js), or of a process with only a journal. */
 export interface Link {
-  version: number
+  version: string
   /** This tab's name in messages. */
   tab: string
   /** The host that brokers know the server's worker by. */
@@ -183,7 +183,7 @@ export interface Link {
 export type ToWorker =
   | {
       type: 'open'
-      version: number
+      version: string
       module: WebAssembly.Module
       journal: Journal
       cacheBytes: number
@@ -254,4 +254,4 @@ export type FromWorker =
   | { type: 'ping' }
   | { type: 'warning'; text: string }
   /** The last message. All connections of clients are closed. */
-  | ({ type: 'ended'; memoryBytes?: number } & ServerExit)
+  | ({ type: 'ended'; memoryBytes: number } & ServerExit)

@@ -1,5 +1,5 @@
 // `openQueues`, for a cluster and for a journal in a Kafka cluster that tabmq does not run.
-import { QUEUES_VERSION, QUEUE_LINK, TabmqOptionError, flattened, otherScript } from '../base/index.js'
+import { PACKAGE_VERSION, QUEUE_LINK, TabmqOptionError, flattened, otherScript } from '../base/index.js'
 import { checkJournalOptions, checkOptions } from './options.js'
 import { Queues } from './queues.js'
 
@@ -22,7 +22,7 @@ export async function openOnCluster(cluster, given = {}) {
   if (!link) throw new TabmqOptionError('cluster', 'must be what createCluster or joinCluster of this tabmq has given')
   let options
   try {
-    if (link.version !== QUEUES_VERSION) throw new TabmqOptionError('cluster', otherScript('amqp.js'))
+    if (link.version !== PACKAGE_VERSION) throw new TabmqOptionError('cluster', otherScript('amqp.js'))
     options = checkOptions(given)
   } catch (error) {
     throw link.restored(flattened(error))
@@ -55,7 +55,7 @@ function standaloneLink({ journal, isStandby, sessionTimeout, rabbitmqVersion, h
   const tab = '/process'
   /** @type {Link} */
   const link = {
-    version: QUEUES_VERSION,
+    version: PACKAGE_VERSION,
     tab,
     closed: new AbortController().signal,
     receive: undefined,

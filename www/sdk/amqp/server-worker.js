@@ -1,6 +1,6 @@
 // The host's side of a queue server's worker. The host is the tab or process that runs the server. This file starts the
 // worker, connects it to the brokers, passes requests to it, and ends it. driver.js is the worker's side.
-import { QUEUES_VERSION, otherScript } from '../base/index.js'
+import { PACKAGE_VERSION, otherScript } from '../base/index.js'
 import { stayAlive } from '../platform/index.js'
 import { TAKING } from './load-progress.js'
 import { unavailable } from './protocol.js'
@@ -47,7 +47,7 @@ export class ServerWorker {
   #isEnded = false
   #isAbandoned = false
   #hasSuccessor = false
-  /** The size of the wasm's memory when the server ended. A worker of an earlier release does not report it. */
+  /** The size of the wasm's memory when the server ended. */
   #memoryBytes = Infinity
   /** @type {import('../cluster/faults.js').Faults | null | undefined} */
   #faults
@@ -95,7 +95,7 @@ export class ServerWorker {
     const { isSeparate, hasOpenJms, rabbitmqVersion, limits, aheadMs } = this.#link
     this.#send({
       type: 'open',
-      version: QUEUES_VERSION,
+      version: PACKAGE_VERSION,
       module,
       journal: this.#link.journal(),
       cacheBytes,
@@ -169,7 +169,7 @@ export class ServerWorker {
       case 'paused':
         return this.#pauseCallbacks.shift()?.()
       case 'ended':
-        this.#memoryBytes = message.memoryBytes ?? Infinity
+        this.#memoryBytes = message.memoryBytes
         return this.#finish(message)
     }
   }

@@ -98,13 +98,4 @@ export { breaks } from './time-slicing.js'
 export { checkTopicSpec, replicasOf } from './topic-spec.js'
 export { TurnCounter } from './turn-counter.js'
 export { Value } from './value.js'
-export {
-  DATABASE_VERSION,
-  JOBS_VERSION,
-  MESSAGES_VERSION,
-  QUEUES_VERSION,
-  RELOAD_BOTH,
-  RELOAD_OTHER,
-  TAB_VERSION,
-  otherScript,
-} from './versions.js'
+export { DATABASE_VERSION, OTHER_VERSION, PACKAGE_VERSION, otherScript } from './versions.js'

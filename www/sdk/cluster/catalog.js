@@ -466,6 +466,7 @@ function deleteInTime(database, whose) {
  */
 function storageRefused(error) {
   if (error instanceof TabmqStartError) throw error
+  if (error?.coded?.code === 'ownerFenced') throw new TabmqStartError(error.coded)
   if (/written by a newer version/.test(error?.message)) throw newerVersionError(error.message, error)
   throw new TabmqStartError(
     coded('storageRefused', 'The browser refuses storage (private mode, or no space left): {cause}', { cause: error }),

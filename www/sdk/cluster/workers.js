@@ -3,7 +3,7 @@
 //
 // The script that runs inside a worker is worker.js, and messages.d.ts lists the messages in both directions.
 import { keepsWhatWorkersLeave } from '../tabmq.js'
-import { MESSAGES_VERSION, TabmqOptionError, TabmqStartError, because, coded, otherScript } from '../base/index.js'
+import { PACKAGE_VERSION, TabmqOptionError, TabmqStartError, because, coded, otherScript } from '../base/index.js'
 import { onPageCache, within } from '../platform/index.js'
 import { freeze, haltAll } from '../broker/index.js'
 import { REPLACING_CLIENTS } from '../files/index.js'
@@ -266,7 +266,7 @@ export class Workers {
       worker.onmessage = ({ data: message }) => {
         /** @type {import('../messages.js').FromBroker} */
         const data = message
-        if ((data.type === 'ready' || data.type === 'failed') && data.version !== MESSAGES_VERSION)
+        if ((data.type === 'ready' || data.type === 'failed') && data.version !== PACKAGE_VERSION)
           return failed(otherScript('worker.js'))
 
         switch (data.type) {
@@ -319,7 +319,7 @@ export class Workers {
       }
 
       const config = this.#configOf(id)
-      worker.postMessage({ type: 'open', version: MESSAGES_VERSION, module: this.#module, config, pulse: this.#pulse })
+      worker.postMessage({ type: 'open', version: PACKAGE_VERSION, module: this.#module, config, pulse: this.#pulse })
     })
 
     this.#faults.tell((message) => worker.postMessage(message))

@@ -1,5 +1,12 @@
 // Lets the page use an app's cluster, and ends the page's listeners, clients and connections when the page is removed.
-import { DEVTOOLS_LINK, QUEUE_LINK, TabmqOptionError, recordTraffic } from '../base/index.js'
+import {
+  DEVTOOLS_LINK,
+  PACKAGE_VERSION,
+  QUEUE_LINK,
+  TabmqOptionError,
+  otherScript,
+  recordTraffic,
+} from '../base/index.js'
 
 /**
  * Registers a clean-up, and returns a function that unregisters it.
@@ -13,6 +20,8 @@ import { DEVTOOLS_LINK, QUEUE_LINK, TabmqOptionError, recordTraffic } from '../b
 export function checkCluster(cluster) {
   const link = Object(cluster)[DEVTOOLS_LINK]?.()
   if (!link) throw new TabmqOptionError('cluster', 'must be the result of await createCluster() or await joinCluster()')
+  if (Object(cluster)[QUEUE_LINK].version !== PACKAGE_VERSION)
+    throw new TabmqOptionError('cluster', otherScript('devtools.js'))
   link.cluster.closed.throwIfAborted()
   return link
 }

@@ -1,7 +1,7 @@
 // A connection to the queue server that outlasts its restarts: it connects again, and repeats the unanswered calls.
 import { PortStream } from '../amqp/index.js'
-import { JOBS_VERSION, messageOf } from '../base/index.js'
-import { frameReader, headOf } from './frames.js'
+import { messageOf } from '../base/index.js'
+import { FRAME_VERSION, frameReader, headOf } from './frames.js'
 import { Handover } from './handover.js'
 
 /** Further calls wait while the unanswered ones have this many bytes, so that few files are in memory. */
@@ -14,8 +14,6 @@ const RECONNECT_MS = 250
 const HANDOVER_OPS = ['claim', 'done', 'pause']
 /** Calls are rejected after this many seconds without a reply. Counting ticks leaves out the time of a paused tab. */
 const REPLY_TIMEOUT_S = 60
-/** With these words, the queue servers of all releases refuse another version. */
-const OTHER_VERSION = 'another tab has a different version of tabmq'
 
 /** @typedef {import('./frames.js').Request} Request */
 /** @typedef {import('./frames.js').Delivery} Delivery */
@@ -165,10 +163,6 @@ export class Connection {
   error({ op }, reason) {
     const action = ['add', 'retry', 'remove', 'cancel'].includes(op) ? `${op} a job of` : 'use the jobs'
     const message = `Could not ${action} '${this.#hello().name}': ${reason}`
-    if (this.#link.storedAs && reason.startsWith(OTHER_VERSION)) {
-      const advised = `${message}. To use the jobs here instead, take the cluster over (takeOver: true).`
-      return this.#link.restored({ name: 'TabmqClusterInUseError', message: advised, retriable: false })
-    }
     return this.#link.restored({ name: 'KafkaJSNonRetriableError', message, retriable: false })
   }
 
@@ -212,7 +206,7 @@ export class Connection {
 
     const currentPause = this.#lastPause?.resets === this.#resets ? this.#lastPause : undefined
     const pause = currentPause && { ...currentPause.pause, leftMs: Math.max(0, currentPause.until - Date.now()) }
-    stream.write(headOf({ op: 'open', version: JOBS_VERSION, pause, ...this.#hello() }, 0))
+    stream.write(headOf({ op: 'open', version: FRAME_VERSION, pause, ...this.#hello() }, 0))
   }
 
   /** @param {import('./frames.js').Response} response */

@@ -9,7 +9,7 @@ import {
   JOBS_LINK,
   JOURNAL_TOPIC,
   KafkaJSNonRetriableError,
-  MESSAGES_VERSION,
+  PACKAGE_VERSION,
   TabmqOptionError,
   because,
   by,
@@ -70,7 +70,7 @@ export function lend({ end: cluster, module, host, connect, ended, jobs, storedA
       closed()
     }
   }
-  const details = { version: MESSAGES_VERSION, servers: cluster.bootstrapServers() }
+  const details = { version: PACKAGE_VERSION, servers: cluster.bootstrapServers() }
   worker.postMessage({ type: 'details', ...details, wasmUrl: wasmUrlOf(module), storedAs, host })
   worker.postMessage({ type: 'hello', ...details, module })
   const unwatch = cluster.onRebalance((group) => worker.postMessage({ type: 'rebalancing', group }))
@@ -140,9 +140,8 @@ async function borrow(port) {
   /** @type {string | undefined} */ let storageProblem
   /** @type {string | undefined} */ let storedAs
   let [resets, isDeleted] = [0, false]
-  /** @type {Promise<{ version?: number, module?: WebAssembly.Module, servers?: string[], wasmUrl?: string }>} */
+  /** @type {Promise<{ version?: string, module?: WebAssembly.Module, servers?: string[], wasmUrl?: string }>} */
   const hello = new Promise((resolve) => {
-    // A page with an earlier release sends no details, and fails the check of the version.
     let details = {}
     port.onmessageerror = () => resolve(details)
     port.onmessage = ({ data }) => {
@@ -180,7 +179,7 @@ async function borrow(port) {
     return new TabmqOptionError('port', 'must be a port of cluster.lend() that no other code has read from')
   }
   const { version, module, servers = [], wasmUrl } = await within(HELLO_WAIT_MS, hello, silent)
-  if (version !== MESSAGES_VERSION) throw new KafkaJSNonRetriableError(otherScript('This worker'))
+  if (version !== PACKAGE_VERSION) throw new KafkaJSNonRetriableError(otherScript('This worker'))
   const used = await (module ? useModule(module) : openModule(wasmUrl))
   /** @type {import('./kafka.js').ClusterEnd} */
   const cluster = {

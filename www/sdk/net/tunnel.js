@@ -10,8 +10,9 @@
 // Text messages are JSON, and carry everything else that the two ends tell each other.
 //
 // The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one
-// in use in its first text, the hello. An end that names none speaks version 1.
-import { KafkaJSConnectionError, TabmqOptionError, coded, codedOf } from '../base/index.js'
+// in use in its first text, the hello. An end that names none speaks version 1. A page that joins a cluster also
+// exchanges the messages of tabs, so the hello of `--ui` has the package's version instead.
+import { KafkaJSConnectionError, PACKAGE_VERSION, TabmqOptionError, coded, codedOf } from '../base/index.js'
 import { webSocket } from '../platform/index.js'
 
 const HEAD_BYTES = 5
@@ -36,6 +37,7 @@ export const SUBPROTOCOL = `tabmq.${VERSION}`
 export const COMMAND_ENDED = coded('commandEnded', 'npx tabmq has ended')
 export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page: update tabmq, and start it again'
 const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
+const VERSIONS_DIFFER = 'this page has another version of tabmq than the command: reload the page, or use one version'
 
 /**
  * One connection inside a tunnel, with the part of a MessagePort's interface that its users need.
@@ -240,7 +242,8 @@ export async function dial(command, url, onMessage, onEnded) {
     /** @param {{ version?: unknown }} message */
     const onHello = (message) => {
       const { version = 1 } = message
-      if (version !== VERSION) return tunnel.close(PAGE_IS_OLDER)
+      if (command === 'ui' && version !== PACKAGE_VERSION) return tunnel.close(VERSIONS_DIFFER)
+      if (command !== 'ui' && version !== VERSION) return tunnel.close(PAGE_IS_OLDER)
       clearTimeout(timer)
       isOpen = true
       resolve({

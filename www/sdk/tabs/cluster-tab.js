@@ -1,6 +1,7 @@
 // A cluster as a tab uses it, whether the brokers are this tab's workers or another's (ownership.js).
 import {
   DEVTOOLS_LINK,
+  KafkaJSConnectionError,
   KafkaJSNonRetriableError,
   PORT_MAX,
   QUEUE_LINK,
@@ -28,7 +29,7 @@ import {
   storageEstimate,
   storageRule,
 } from '../platform/index.js'
-import { Feed, withMemberPairs } from '../events/index.js'
+import { Feed } from '../events/index.js'
 import { PortSocket } from '../net/index.js'
 import { BatchReader, Handlers, Kafka, lend, shareReaders, watchRebalances } from '../kafka/index.js'
 import { CURRENT, UnfinishedRestores, exportTopic, importTopic, restore, takeSnapshot } from '../files/index.js'
@@ -169,8 +170,8 @@ export class ClusterTab {
     }
     /** @type {import('../embed/types.js').ClusterLink['observe']} */
     const observe = (listener, replay) => {
-      if (replay) for (const event of feed.snapshot().past) listener(withMemberPairs(event))
-      return feed.watch((event) => listener(withMemberPairs(event)))
+      if (replay) for (const event of feed.snapshot().past) listener(event)
+      return feed.watch(listener)
     }
     const restartKey = ownership instanceof WebSocketJoin ? ownership.restartKey : ''
     const compatibility = ownership instanceof WebSocketJoin ? ownership.compatibility : undefined
@@ -363,7 +364,8 @@ export class ClusterTab {
   /** Calls `listener` with each event; returns a function that removes it. @type {Api['on']} */
   on(name, listener) {
     if (name !== 'event') throw new TabmqOptionError('name', `there is no event '${name}', only 'event'`)
-    return this.#feed.on((event) => listener(withMemberPairs(event)))
+    // The wrapper lets one function be added twice.
+    return this.#feed.on((event) => listener(event))
   }
 
   /** The `host:port` of each broker, for a client's bootstrap list. */
@@ -481,9 +483,8 @@ export class ClusterTab {
   async storage() {
     const full = this.brokers().some(({ storageFull }) => storageFull)
     if (this.#ownership instanceof WebSocketJoin && !this.closed.aborted) {
-      // An earlier release in Node does not know the command.
-      const folder = await this.#ownership.command('folderUsage').catch(() => undefined)
-      if (folder !== undefined) return { usage: 0, quota: Infinity, persisted: false, ...folder, full }
+      const folder = await this.#ownership.command('folderUsage')
+      return { usage: 0, quota: Infinity, persisted: false, ...folder, full }
     }
     const folder = this.#ownership instanceof Ownership ? this.#ownership.folder : undefined
     return { ...(await (folder?.estimate() ?? storageEstimate())), full }
@@ -531,13 +532,14 @@ export class ClusterTab {
 
   /** @type {import('../files/running-app.js').HoldClients} */
   #holdClients = async (work, isUnbounded = false) => {
-    // An owner of an earlier release does not know the command. If the owner has ended, `work` tells.
     const hold = (/** @type {boolean} */ isHeld) =>
-      asking(async () => this.#ownership.command('holdClients', this.#ownership.host, isHeld, isUnbounded)).catch(
-        () => {},
-      )
-    await hold(true)
-    return work().finally(() => hold(false))
+      asking(() => this.#tellOwner('holdClients', this.#ownership.host, isHeld, isUnbounded))
+    try {
+      await hold(true)
+      return await work()
+    } finally {
+      await hold(false)
+    }
   }
 
   /** Saves all topics, groups and durable queues in one file. @type {Api['snapshot']} */
@@ -560,11 +562,7 @@ export class ClusterTab {
       unfinished: this.#unfinished,
       memoryBytes: async () => {
         if (this.#isStored) return undefined
-        const bytes = await this.#ownership.command('memoryBytes').catch((/** @type {Error} */ error) => {
-          // An earlier release in Node does not know the command.
-          if (!error.message.includes('is nothing that one tab can ask')) throw error
-        })
-        return bytes ?? undefined
+        return (await this.#ownership.command('memoryBytes')) ?? undefined
       },
     }
     const summary = await restore(this, file, options, target).catch((error) => {
@@ -583,8 +581,8 @@ export class ClusterTab {
     const reset = () => (keepDefinitions ? this.#empty() : this.#resetWith({ fill: async () => {} }))
 
     await asking(async () => {
-      // A fault may hold up the restore that this reset waits for.
-      this.#endFaults()
+      // A fault may hold up the restore that this reset waits for. The reset ends the faults again, and reports a failure.
+      this.#endFaults().catch(() => {})
       return this.#unfinished.alone(reset, { signal, resets: !keepDefinitions })
     }, signal)
 
@@ -592,24 +590,25 @@ export class ClusterTab {
     nextTask(() => (this.#hasJustReset = false))
   }
 
-  #endFaults() {
-    void this.#tellOwner('endFaults')
+  async #endFaults() {
+    const ended = this.#tellOwner('endFaults')
     for (const [link, { cut, delayMs, lossRatio }] of [...this.model.links]) {
       const [from, to] = link.split('>').map(Number)
       if (cut || delayMs || lossRatio) this.setLink(from, to)
     }
+    await ended
   }
 
   /**
-   * For a command that an owner of an earlier release does not know. If the owner has ended, the next call tells.
-   * @param {'endFaults' | 'noteDeletedTopics'} name
+   * For a command whose effect ends with the owner. If the owner has ended, the next call tells.
+   * @param {'endFaults' | 'holdClients' | 'noteDeletedTopics'} name
    * @param {unknown[]} args
    */
   async #tellOwner(name, ...args) {
     try {
       await this.#ownership.command(name, ...args)
-    } catch {
-      // The reset goes on without it.
+    } catch (error) {
+      if (!(error instanceof KafkaJSConnectionError || this.closed.aborted)) throw error
     }
   }
 
@@ -622,13 +621,9 @@ export class ClusterTab {
   }
 
   async #empty() {
-    this.#endFaults()
-    const deleteJobFiles = await this.#listJobFiles()
+    const [, deleteJobFiles] = await Promise.all([this.#endFaults(), this.#listJobFiles()])
 
-    await this.#ownership.command('empty').catch((/** @type {Error} */ error) => {
-      if (!error.message.includes('is nothing that one tab can ask')) throw error
-      throw new KafkaJSNonRetriableError('keepDefinitions needs a newer version of tabmq where the brokers run')
-    })
+    await this.#ownership.command('empty')
     await deleteJobFiles()
   }
 
@@ -640,8 +635,7 @@ export class ClusterTab {
     this.#reset ??= new Reset(this.#clientEnd, this.model, this.#holdQueues, this.#holdClients, (topics) =>
       this.#tellOwner('noteDeletedTopics', topics),
     )
-    this.#endFaults()
-    const deleteJobFiles = await this.#listJobFiles()
+    const [, deleteJobFiles] = await Promise.all([this.#endFaults(), this.#listJobFiles()])
     const fill = async () => {
       this.#wasReset = true
       this.#queueLink.aheadMs = 0

@@ -1,7 +1,6 @@
 // The owner's side of its links with joined tabs. It admits tabs, passes their connections to the brokers, sends them
 // all events, and carries out their calls. The messages are in messages.d.ts.
-import { JOBS_VERSION, TAB_VERSION, flattened } from '../base/index.js'
-import { hubFor } from '../platform/index.js'
+import { PACKAGE_VERSION, flattened } from '../base/index.js'
 import { hostOf } from './client-hosts.js'
 import { COMMANDS } from './joined-cluster.js'
 import { meet, whyUnshared } from './owner-discovery.js'
@@ -17,7 +16,6 @@ export class Guests {
   #cluster
   #feed
   #epoch
-  #hubUrl
   #commands
   #departed
   #returned
@@ -33,26 +31,25 @@ export class Guests {
 
   /**
    * @param {{ presence: Pick<import('./presence.js').Presence, 'id' | 'say' | 'gone'>, cluster: import('../cluster/cluster.js').Cluster,
-   *   feed: import('../events/feed.js').Feed, epoch: number, hubUrl: string | URL | undefined,
+   *   feed: import('../events/feed.js').Feed, epoch: number,
    *   commands: Record<string, (...args: any[]) => any>, router: import('./queue-router.js').QueueRouter,
    *   departed: (host: string) => void, returned: (host: string) => void }} parts departed: called with the host of
    *   each tab or worker that has ended; returned: with that of each tab that joins
    */
-  constructor({ presence, cluster, feed, epoch, hubUrl, commands, router, departed, returned }) {
+  constructor({ presence, cluster, feed, epoch, commands, router, departed, returned }) {
     this.#router = router
     this.#presence = presence
     this.#cluster = cluster
     this.#feed = feed
     this.#epoch = epoch
-    this.#hubUrl = hubUrl
     this.#commands = commands
     this.#departed = departed
     this.#returned = returned
     this.#unwatch = feed.watch((/** @type {any} */ event) => this.#tell(event), true)
   }
 
-  /** Answers a tab that looks for the owner. @param {{ tab: string, meeting: string, hub?: string }} message */
-  async seek({ tab, meeting, hub = hubFor(this.#hubUrl) }) {
+  /** Answers a tab that looks for the owner. @param {{ tab: string, meeting: string, hub: string }} message */
+  async seek({ tab, meeting, hub }) {
     const why = whyUnshared()
     if (why) return this.#presence.say({ type: 'refused', to: tab, why })
     this.#presence.say({ type: 'met', to: tab })
@@ -79,8 +76,7 @@ export class Guests {
     link.tab.postMessage({
       type: 'welcome',
       tab: this.#presence.id,
-      version: TAB_VERSION,
-      jobsVersion: JOBS_VERSION,
+      version: PACKAGE_VERSION,
       epoch: this.#epoch,
       unstoredSettings: this.#cluster.unstoredSettings,
       known: this.#feed.snapshot(),

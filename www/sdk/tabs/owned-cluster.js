@@ -1,5 +1,5 @@
 // The parts that only the owner has: the brokers, the links with joined tabs, and the router of the queues.
-import { RELOAD_BOTH, TAB_VERSION } from '../base/index.js'
+import { OTHER_VERSION, PACKAGE_VERSION } from '../base/index.js'
 import { Cluster } from '../cluster/index.js'
 import { readSockets } from '../platform/index.js'
 import { AbandonedTransactions } from './abandoned-transactions.js'
@@ -39,7 +39,7 @@ export class OwnedCluster {
     const openQueues = () => this.#openQueues()
     const isBusy = async (/** @type {string} */ host) =>
       'isTabBusy' in tab.presence && tab.presence.isTabBusy(tabOf(host))
-    this.router = new QueueRouter(tab.host, hold ? undefined : openQueues, isBusy, () => tab.options.takeOver)
+    this.router = new QueueRouter(tab.host, hold ? undefined : openQueues, isBusy)
   }
 
   async #openQueues() {
@@ -84,8 +84,7 @@ export class OwnedCluster {
    */
   invite(cluster, epoch, destroy) {
     const { options, feed, presence } = this.#tab
-    const { hubUrl, tabs } = options
-    if (tabs === 'exclusive' && this.hold) return
+    if (options.tabs === 'exclusive' && this.hold) return
 
     /** @type {ConstructorParameters<typeof Guests>[0]['commands']} */
     const commands = {
@@ -116,7 +115,6 @@ export class OwnedCluster {
       presence,
       cluster,
       feed,
-      hubUrl,
       commands,
       router: this.router,
       departed: (host) => this.hostEnded(host),
@@ -171,8 +169,8 @@ export class OwnedCluster {
    */
   answerSeek(message) {
     const { options, presence } = this.#tab
-    if (this.guests && message.version !== TAB_VERSION)
-      presence.say({ type: 'refused', to: message.tab, why: RELOAD_BOTH })
+    if (this.guests && message.version !== PACKAGE_VERSION)
+      presence.say({ type: 'refused', to: message.tab, why: OTHER_VERSION.text })
     else if (this.guests) this.guests.seek(message)
     else if (this.hold) {
       const exclusive = options.tabs === 'exclusive'

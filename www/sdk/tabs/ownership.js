@@ -12,21 +12,21 @@
 //   owner   -> waiting    this tab handed over; or it was frozen, and another tab took the lock
 //   any     -> waiting    the page entered the back/forward cache
 //   any     -> closed     by a call; because the cluster was destroyed or its data deleted; or taken over from a tab
-//                         that does not share
+//                         that does not share, or by a tab of another version
 //
 // An owner that has lost the cluster without noticing (because it was frozen, or because its worker outlives the page)
 // can't write: see `beginOwnership`.
 import {
-  JOBS_VERSION,
   KafkaJSConnectionError,
   KafkaJSNonRetriableError,
-  RELOAD_OTHER,
-  TAB_VERSION,
+  OTHER_VERSION,
+  PACKAGE_VERSION,
   TabmqClusterInUseError,
   TabmqStartError,
   TabmqStorageDeletedError,
   because,
   coded,
+  codedOf,
 } from '../base/index.js'
 import {
   WorkerPool,
@@ -62,16 +62,11 @@ import { Search, whyUnshared } from './owner-discovery.js'
 import { LOCK_WAIT_MS, OwnerLock, releaseWhenTaken } from './owner-lock.js'
 import { Presence } from './presence.js'
 import { ownerReason } from './owner-reasons.js'
-import { opensJobs } from './queue-router.js'
-
-const otherVersion = (/** @type {string} */ sentence) => coded('otherVersion', sentence)
 
 const TABS_APART = coded('tabsApart', "the browser keeps the two apart since the site's data was cleared: reload both")
 
 /** The pause before an owner that failed to start tries again, unless another tab becomes the owner, in ms. */
 const RETRY_MS = 3000
-/** Why the catalog refuses a write of an earlier epoch (src/hosts/web/indexed_db/catalog.rs). */
-const CATALOG_FENCED = /another tab has taken the cluster over/
 
 /** @typedef {import('./presence.js').Hold} Hold */
 
@@ -124,11 +119,6 @@ export class Ownership {
   isNew = false
   /** The reason why the last owner stopped. */
   #lastOwnerEndReason = 'closed'
-  /** The `JOBS_VERSION` of the last owner that this tab has joined. */
-  #ownerJobsVersion = 0
-  /** True if this tab has used jobs under an owner of its own version. */
-  #hasHadJobs = false
-  #isRetaking = false
   #isDeleted = false
   #closing = closingForMany()
 
@@ -393,7 +383,7 @@ export class Ownership {
       return true
     } catch (error) {
       // A tab that has handed over while it was starting can still take the latest epoch.
-      if (CATALOG_FENCED.test(error?.message)) this.#loseOwnership(owning, 'fenced')
+      if (codedOf(error).code === 'ownerFenced') this.#loseOwnership(owning, 'fenced')
       if (!isOurs()) return false
       this.isNew = owning.cluster?.isNew ?? false
       this.#resign('failed')
@@ -582,11 +572,10 @@ export class Ownership {
       feed: this.#feed,
       presence: this.#presence,
       isBusy: () => this.#presence.isOwnerBusy(),
-      welcomed: ({ version, jobsVersion = 0, epoch, known, unstoredSettings = {} }) => {
-        if (version !== TAB_VERSION) this.#failToJoin(otherVersion(RELOAD_OTHER))
-        if (version !== TAB_VERSION || epoch < this.#epoch) return false
+      welcomed: ({ version, epoch, known, unstoredSettings }) => {
+        if (version !== PACKAGE_VERSION) this.#failToJoin(OTHER_VERSION)
+        if (version !== PACKAGE_VERSION || epoch < this.#epoch) return false
         this.#epoch = epoch
-        this.#ownerJobsVersion = jobsVersion
         this.#options.brokers = undefined
         unstored = unstoredSettings
         // This can't wait for `ready`, because the owner may let this tab start the queue server before.
@@ -624,8 +613,6 @@ export class Ownership {
    * another tab gets in between, this one joins it and compares again.
    */
   async #takeOverForSettings() {
-    // The router of the queues reads this option to choose the host.
-    this.#options.takeOver = true
     try {
       const hold = await this.#takeLock(undefined, () => !this.#opening)
       if (hold) await this.#inherit(hold)
@@ -673,7 +660,7 @@ export class Ownership {
     const error = new TabmqClusterInUseError(this.#name, why)
     if (this.#opening) return this.#opening.reject(error)
     this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...because(error) })
-    this.#close()
+    this.#close('taken over', error)
   }
 
   /**
@@ -684,7 +671,7 @@ export class Ownership {
     const owners = await this.#presence.owners()
     // The lock is free, so this tab or another one will get it.
     if (owners === null) return this.#waitForOwnership()
-    if (owners.length === 0) return this.#failToJoin(otherVersion(RELOAD_OTHER))
+    if (owners.length === 0) return this.#failToJoin(OTHER_VERSION)
     const hold = await this.#takeLock(owner ?? owners[0]).catch(() => null)
     if (hold) this.#inherit(hold)
     else this.#waitForOwnership()
@@ -715,16 +702,11 @@ export class Ownership {
         else this.#ownedCluster?.answerSeek(message)
         break
       case 'met':
-        // An owner from before there were versions lets any tab join.
-        this.#search?.heard(
-          message.version === TAB_VERSION ? message : { type: 'refused', why: otherVersion(RELOAD_OTHER) },
-        )
+      case 'refused':
+        this.#search?.heard(message.version === PACKAGE_VERSION ? message : { type: 'refused', why: OTHER_VERSION })
         break
       case 'starting':
         this.#search?.heard(message)
-        break
-      case 'refused':
-        this.#search?.heard(message.version === TAB_VERSION ? message : { ...message, why: otherVersion(message.why) })
         break
       case 'owner':
         if (message.epoch < this.#epoch) break
@@ -753,8 +735,6 @@ export class Ownership {
    * over anyway.
    */
   async takeOver() {
-    // The router of the queues reads this option to choose the host.
-    this.#options.takeOver = true
     if (this.#ownedCluster) return
     if (this.#role === 'closed') throw this.#noOwnerError()
     try {
@@ -817,9 +797,6 @@ export class Ownership {
    */
   toQueues(message, port) {
     const owning = this.#ownedCluster
-    if (message.type === 'join') message = { ...message, jobsVersion: JOBS_VERSION }
-    // The connection is closed during the takeover. The jobs then connect again.
-    if (opensJobs(message) && this.#retakeForJobs()) return port?.postMessage(null)
     if (!owning?.cluster) return this.#joined?.toQueues(message, port)
     // Messages are delivered asynchronously, as if they came from another tab. `await` is used because tests' fake
     // timers replace `queueMicrotask`, and Parcel mistakes `Promise.resolve().then(…)` for a dynamic import.
@@ -829,25 +806,6 @@ export class Ownership {
       if (this.#ownedCluster === owning) this.#fromQueues(...sent)
     }
     owning.router.take(this.#host, deliver, message, port)
-  }
-
-  /**
-   * Takes the cluster back from an older tab that has merely inherited it, whose queue server would refuse this tab's
-   * jobs. Returns true while that takeover is under way.
-   */
-  #retakeForJobs() {
-    if (this.#ownedCluster || this.#ownerJobsVersion === JOBS_VERSION) this.#hasHadJobs = true
-    if (!this.#joined || this.#ownerJobsVersion >= JOBS_VERSION) return false
-    if (!this.#hasHadJobs && !this.#options.takeOver) return false
-    // In these cases, the tabs could take it from each other for ever.
-    if (this.#lastOwnerEndReason === 'handed over' || this.#lastOwnerEndReason === 'failed') return false
-    if (this.#isRetaking) return true
-    this.#isRetaking = true
-    this.takeOver()
-      // The next connection tries again, or is refused with an error.
-      .catch(() => {})
-      .finally(() => (this.#isRetaking = false))
-    return true
   }
 
   /**

@@ -7,7 +7,8 @@
 //   tabmq/<name>/busy          shared by the pages that are running jobs
 //
 // A frozen tab keeps its locks, so heartbeats detect it (heartbeat.js). Tabs that are not connected yet use a
-// BroadcastChannel. Each message also has the tab's `version` (base/versions.js):
+// BroadcastChannel. Each message also has the tab's `version` (base/versions.js). Tabs of different versions refuse
+// and replace each other through these locks and messages, so they must stay the same in every release:
 //
 //   { type: 'seek', tab, meeting, hub }  a tab looks for the owner, and waits for it at this hub under `meeting`
 //   { type: 'met', to, tab }             the owner is on its way to the hub
@@ -17,7 +18,7 @@
 //   { type: 'handOver', to, tab }        asks the owner to stop; `to` is a list: one page may have it open twice
 //   { type: 'handedOver', to, tab }      the owner has stopped: take its lock
 //   { type: 'destroying', tab }          the data is being deleted: tabs that are between two owners close
-import { TAB_VERSION, busyLockOf } from '../base/index.js'
+import { PACKAGE_VERSION, busyLockOf } from '../base/index.js'
 
 /**
  * A lock that this tab has. `stolen` resolves when another tab has taken it.
@@ -77,7 +78,7 @@ export class Presence {
 
   /** @param {any} message */
   say(message) {
-    if (!this.#hasLeft) this.#channel.postMessage({ ...message, tab: this.id, version: TAB_VERSION })
+    if (!this.#hasLeft) this.#channel.postMessage({ ...message, tab: this.id, version: PACKAGE_VERSION })
   }
 
   async enter() {

@@ -1,6 +1,6 @@
 // The interface through which tabmq/amqp uses a cluster's tab. tabmq/amqp is bundled by itself, so it can't import the
 // cluster's classes.
-import { JOURNAL_TOPIC, QUEUES_VERSION, restored } from '../base/index.js'
+import { JOURNAL_TOPIC, PACKAGE_VERSION, restored } from '../base/index.js'
 import { refusesBlobs, trusted } from '../platform/index.js'
 import { workerOn } from './client-hosts.js'
 
@@ -25,7 +25,7 @@ export function queueLink(cluster, feed, ownership) {
     feed.watch(({ type, topic }) => type === 'topicDeleted' && topic === JOURNAL_TOPIC && listener())
   onReset(() => resets++)
   return {
-    version: QUEUES_VERSION,
+    version: PACKAGE_VERSION,
     tab,
     worker,
     neverHosts: !('loadQueues' in ownership),

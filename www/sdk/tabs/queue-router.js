@@ -1,11 +1,7 @@
 // In the cluster's owner: decides which tab hosts the queue server, and passes the messages between that tab and the
 // others (amqp/messages.d.ts). The host is the first of the tabs that have opened the queues. The owner may be none of
 // them, and then loads no other code of the queues.
-//
-// A server refuses jobs of another version. So the tabs with the owner's version come first, once one of them uses jobs
-// or the owner has asked to take over. Until then the server stays where it is, because moving it closes all
-// connections.
-import { JOBS_VERSION, KafkaJSNonRetriableError } from '../base/index.js'
+import { KafkaJSNonRetriableError } from '../base/index.js'
 import { within } from '../platform/index.js'
 import { Heartbeat } from './heartbeat.js'
 
@@ -20,9 +16,6 @@ const POLL_WAIT_MS = 2000
  * @typedef {(message: import('../amqp/messages.js').Incoming, port?: MessagePort) => void} Deliver
  */
 
-/** @param {import('../amqp/messages.js').Outgoing} message */
-export const opensJobs = (message) => message.type === 'connect' && message.protocol === 'jobs'
-
 /** The tabs that have opened the queues, and which of them is the host. */
 export class QueueRouter {
   /**
@@ -31,14 +24,6 @@ export class QueueRouter {
    */
   #tabs = new Map()
 
-  /**
-   * The tabs that have the owner's version of jobs.
-   * @type {Set<string>}
-   */
-  #sameVersionTabs = new Set()
-
-  /** True once one of those tabs has used jobs. */
-  #hasJobs = false
   /** @type {string | undefined} */
   #host
   /** @type {Heartbeat | undefined} */
@@ -65,7 +50,6 @@ export class QueueRouter {
   #ownerTab
   #open
   #isBusy
-  #takesOver
   #isOpening = false
 
   /**
@@ -73,10 +57,8 @@ export class QueueRouter {
    * @param {(() => Promise<unknown>) | undefined} open opens the queues in the owner. If it is given, no other tab
    *   hosts
    * @param {(tab: string) => Promise<boolean>} [isBusy] true if it is running jobs
-   * @param {() => boolean} [takesOver] true if the owner has asked to take the cluster over
    */
-  constructor(ownerTab, open, isBusy = async () => false, takesOver = () => false) {
-    this.#takesOver = takesOver
+  constructor(ownerTab, open, isBusy = async () => false) {
     this.#isBusy = isBusy
     this.#ownerTab = ownerTab
     this.#open = open
@@ -101,14 +83,8 @@ export class QueueRouter {
    */
   take(from, deliver, message, port) {
     if (from === this.#host) this.#heartbeat?.answered()
-    if (opensJobs(message) && this.#sameVersionTabs.has(from) && !this.#hasJobs) {
-      this.#hasJobs = true
-      if (this.#chooseHost() !== this.#host) this.#announceRoute()
-    }
-
     if (message.type === 'join') {
       this.#tabs.set(from, deliver)
-      if (message.jobsVersion === JOBS_VERSION) this.#sameVersionTabs.add(from)
       this.#announceRoute()
     } else if (message.type === 'leave') this.#leave(from)
     else if (message.type === 'done') {
@@ -209,10 +185,8 @@ export class QueueRouter {
 
     const request = { method: 'POST', path: 'empty', body: JSON.stringify(starts) }
     const { status, body } = await this.#askHost({ type: 'request', id: ++this.#lastRequestId, ...request })
-    if (status === 204) return
-
-    const reason = status === 503 ? JSON.parse(body).reason : 'an older version of tabmq runs them in another tab'
-    throw new KafkaJSNonRetriableError(`reset could not empty the queues: ${reason}`)
+    if (status !== 204)
+      throw new KafkaJSNonRetriableError(`reset could not empty the queues: ${JSON.parse(body).reason}`)
   }
 
   /**
@@ -235,20 +209,13 @@ export class QueueRouter {
   /** @param {string} tab */
   #leave(tab) {
     if (!this.#tabs.delete(tab)) return
-    this.#sameVersionTabs.delete(tab)
     this.#announceRoute()
     if (this.#host) this.#tabs.get(this.#host)?.({ type: 'left', tab })
   }
 
-  #chooseHost() {
-    const eligible = [...this.#tabs.keys()].filter((tab) => !this.#open || tab === this.#ownerTab)
-    const preferred = this.#hasJobs || this.#takesOver() ? eligible.filter((tab) => this.#sameVersionTabs.has(tab)) : []
-    return preferred.at(0) ?? eligible.at(0)
-  }
-
   #announceRoute() {
     const tabs = this.#tabs
-    const host = (this.#host = this.#chooseHost())
+    const host = (this.#host = [...tabs.keys()].find((tab) => !this.#open || tab === this.#ownerTab))
     for (const deliver of tabs.values()) deliver({ type: 'route', host, mode: this.#hold?.mode, step: this.#step })
     this.#heartbeat?.stop()
     if (!host) {

@@ -93,8 +93,8 @@ export interface ClusterOptions {
    * 'shared' (default): all tabs use the same brokers. The first tab is the owner: the brokers are its workers. A tab
    * that names another `profile`, `config` or version takes over to apply it. If the owner closes, crashes or stops
    * responding, another tab becomes the owner and starts the brokers from storage. Producers and consumers in all tabs
-   * reconnect and continue. A tab with another version of tabmq gets a TabmqClusterInUseError that says which tab to
-   * reload.
+   * reconnect and continue. A tab with another version of tabmq gets a TabmqClusterInUseError unless it passes
+   * `takeOver`, which closes the cluster in the other tabs.
    *
    * 'exclusive': only one tab can open the cluster. The others get a TabmqClusterInUseError.
    *

@@ -7,6 +7,7 @@ use rexie::Rexie;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
+use tabmq_base::coded;
 use tabmq_log::io::IoError;
 
 use super::IndexedDb;
@@ -41,21 +42,25 @@ pub async fn read_catalog(name: String) -> Result<Option<String>, JsValue> {
     Ok(value.map(|value| String::from_utf8_lossy(&bytes_of(&value)).into_owned()))
 }
 
-/// Writes the catalog as the owner with number `epoch`. Fails if there is a later owner.
+/// Writes the catalog as the owner with number `epoch`. Fails with the code `ownerFenced` if there
+/// is a later owner.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = writeCatalog, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = writeCatalog))]
 pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(), JsValue> {
-    change(&name, async |store| {
+    let is_fenced = change(&name, async |store| {
         if last_owner(store).await? > epoch {
-            return Err(IoError::Other(
-                "another tab has taken the cluster over".to_owned(),
-            ));
+            return Ok(true);
         }
-        await_request(store.put(&value_of(text.as_bytes()), Some(&KEY.into())))
-            .await
-            .map(drop)
+        await_request(store.put(&value_of(text.as_bytes()), Some(&KEY.into()))).await?;
+        Ok(false)
     })
-    .await
+    .await?;
+
+    if is_fenced {
+        let why = coded!("ownerFenced", "another tab has taken the cluster over");
+        return Err(crate::client::coded_error(&why).into());
+    }
+    Ok(())
 }
 
 /// Returns the number for a new owner of the cluster whose catalog is database `name`. It is

@@ -251,7 +251,7 @@ impl Connection {
     fn open(&mut self, now: Instant, request: &Request, queues: &mut Queues) -> Result<(), Error> {
         if request.op != Op::Open || request.version != frame::VERSION {
             return Err(ErrorKind::NotImplemented
-                .because("another tab has a different version of tabmq. Reload both"));
+                .because("jobs.js has another version of tabmq than the queue server"));
         }
 
         let [session, reader] = self.sessions();

@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto'
 import { EventEmitter } from 'node:events'
 import { MessageChannel } from 'node:worker_threads'
-import { QUEUE_LINK } from '../../../base/index.js'
-import { WebSocketPort, Tunnel, VERSION } from '../../../net/index.js'
+import { PACKAGE_VERSION, QUEUE_LINK } from '../../../base/index.js'
+import { WebSocketPort, Tunnel } from '../../../net/index.js'
 import { packageFolder } from './site.js'
 
 /**
@@ -31,7 +31,7 @@ export function servePage(socket, admit, hello) {
     admit(id, /** @type {MessagePort} */ (/** @type {unknown} */ (port)), gone)
   })
   socket.on('close', () => tunnel.ended())
-  tunnel.say({ version: VERSION, tab: id, ...hello })
+  tunnel.say({ version: PACKAGE_VERSION, tab: id, ...hello })
 }
 
 /**
