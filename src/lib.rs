@@ -35,8 +35,5 @@
 //!
 //! The guide, `docs/browser/rust.md`, covers builds, tabs and errors.
 
-mod internals;
-
-pub use internals::*;
 #[doc(inline)]
 pub use tabmq_api::*;

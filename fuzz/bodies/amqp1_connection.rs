@@ -2,11 +2,11 @@
 //! can be decoded.
 
 use bytes::Bytes;
-use tabmq::jms::Context;
-use tabmq::queues::{ConnectionId, Options, QueueSpec, Queues};
-use tabmq::time::Instant;
 use tabmq_amqp1::types::{Fields, Value, code};
 use tabmq_amqp1::{ActiveMq, frame, rabbitmq};
+use tabmq_base::time::Instant;
+use tabmq_jms::Context;
+use tabmq_queues::{ConnectionId, Options, QueueSpec, Queues};
 
 use super::jms_connection::{
     self, BLOCK, COMMIT, Call, END, HANDSHAKE, Protocol, SECOND, Socket, WAIT, step,

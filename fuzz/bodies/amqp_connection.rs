@@ -3,13 +3,11 @@
 //! is held and no consumer is left.
 
 use bytes::Bytes;
-use tabmq::amqp::Connection;
-use tabmq::amqp::frame::{self, Kind, PROTOCOL_HEADER, Splitter};
-use tabmq::amqp::method::Method;
-use tabmq::queues::{
-    ConnectionId, Options, Output, Properties, Queues, Table, TopicRequest, Value,
-};
-use tabmq::time::{Duration, Instant};
+use tabmq_amqp::Connection;
+use tabmq_amqp::frame::{self, Kind, PROTOCOL_HEADER, Splitter};
+use tabmq_amqp::method::Method;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_queues::{ConnectionId, Options, Output, Properties, Queues, Table, TopicRequest, Value};
 
 use super::script::Script;
 
@@ -244,7 +242,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
     let publish = [
         call(0, Method::BasicPublish { exchange: x(), routing_key: "a.b".into(), mandatory: true, immediate: false }),
         vec![CONTENT | 1 << 4, 1, b'm'],
-        sized(&|to| tabmq::queues::codec::write_properties(to, &properties)),
+        sized(&|to| tabmq_queues::codec::write_properties(to, &properties)),
     ].concat();
     let dead = ("x-dead-letter-exchange", Value::text("x"));
     let kinds = [

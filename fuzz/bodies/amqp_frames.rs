@@ -2,9 +2,9 @@
 //! chunks of any size give the same frames, and a decoded value can be encoded and decoded again.
 
 use bytes::Bytes;
-use tabmq::amqp::frame::{self, ContentHeader, Frame, FrameError, Kind, Splitter};
-use tabmq::amqp::method::Method;
-use tabmq::queues::{Properties, Table, Value, codec};
+use tabmq_amqp::frame::{self, ContentHeader, Frame, FrameError, Kind, Splitter};
+use tabmq_amqp::method::Method;
+use tabmq_queues::{Properties, Table, Value, codec};
 
 use super::script::Script;
 

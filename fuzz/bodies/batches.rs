@@ -2,11 +2,11 @@
 //! batches are valid.
 
 use bytes::Bytes;
-use tabmq::protocol::batch::{batches, validate_batch, validate_stored};
-use tabmq::protocol::compacted::{Compacted, Tombstones, compact_batch};
-use tabmq::protocol::compression::{DECOMPRESSED_BYTES_MAX, decompress};
-use tabmq::protocol::records::{BatchOptions, Record, check_records, decode_records, recompress};
-use tabmq::types::{Compression, Offset};
+use tabmq_base::types::{Compression, Offset};
+use tabmq_protocol::batch::{batches, validate_batch, validate_stored};
+use tabmq_protocol::compacted::{Compacted, Tombstones, compact_batch};
+use tabmq_protocol::compression::{DECOMPRESSED_BYTES_MAX, decompress};
+use tabmq_protocol::records::{BatchOptions, Record, check_records, decode_records, recompress};
 
 use super::script::{Script, seal};
 
@@ -150,7 +150,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
             .position(|known| *known == codec)
             .unwrap_or(0) as u8;
         let bytes =
-            tabmq::protocol::compression::compress(codec, &text).expect("text can be compressed");
+            tabmq_protocol::compression::compress(codec, &text).expect("text can be compressed");
         [&[1, 0, place], &bytes[..]].concat()
     };
     let whole = |mut batch: Vec<u8>| {

@@ -4,7 +4,7 @@
 //! An input is the size of the pieces in which the bytes arrive, and then the bytes.
 
 use bytes::Bytes;
-use tabmq::time::Instant;
+use tabmq_base::time::Instant;
 use tabmq_protocol::any::encode_response;
 use tabmq_protocol::login::{SaslAuthenticateResponse, SaslHandshakeResponse};
 use tabmq_sasl::client::{Credentials, Event, Login};

@@ -2,9 +2,9 @@
 //! decoded message can be encoded and decoded again.
 
 use bytes::Bytes;
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::{ApiVersionsRequest, MetadataRequest, ProduceRequest};
-use tabmq::protocol::{
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::{ApiVersionsRequest, MetadataRequest, ProduceRequest};
+use tabmq_protocol::{
     Request, advertised_versions, decode_request, decode_response, encode_request, encode_response,
 };
 

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use tabmq::files::{
+use tabmq_base::types::{Offset, PartitionIndex, TopicName};
+use tabmq_files::{
     FileError, PartitionWriter, TopicFacts, TopicReader, is_producible, log_end, rewrite,
 };
-use tabmq::protocol::batch::{batches, validate_batch};
-use tabmq::protocol::records::{BatchOptions, decode_records};
-use tabmq::types::{Offset, PartitionIndex, TopicName};
+use tabmq_protocol::batch::{batches, validate_batch};
+use tabmq_protocol::records::{BatchOptions, decode_records};
 
 use super::script::{Script, placed, seal};
 

@@ -3,12 +3,11 @@
 //! held, and no consumer and no temporary destination is left.
 
 use bytes::Bytes;
-use tabmq::jms::{Broker, Connection, Context, Wire};
-use tabmq::queues::{
-    ConnectionId, Message, Options, Output, QueueSpec, Queues, ReaderId, TopicRequest,
+use tabmq_base::time::{Duration, Instant};
+use tabmq_jms::{Broker, Connection, Context, Wire};
+use tabmq_queues::{
+    ConnectionId, Links, Message, Options, Output, QueueSpec, Queues, ReaderId, TopicRequest,
 };
-use tabmq::time::{Duration, Instant};
-use tabmq_queues::Links;
 
 use super::script::Script;
 

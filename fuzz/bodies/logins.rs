@@ -10,16 +10,11 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 
 use bytes::Bytes;
-use tabmq::broker::{Broker, Conn, Input, Output};
-use tabmq::config::{BrokerConfig, Profile};
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::messages::create_topics_request::CreatableTopic;
-use tabmq::protocol::messages::{ApiVersionsRequest, CreateTopicsRequest, MetadataRequest};
-use tabmq::protocol::{ErrorCode, Request, StrBytes, encode_request};
-use tabmq::sim::storage::FaultyStorage;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::BrokerId;
-use tabmq_protocol::ApiMessage;
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::BrokerId;
+use tabmq_broker::{Broker, Conn, Input, Output};
 use tabmq_protocol::any::{self, AnyFrame};
 use tabmq_protocol::login::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
@@ -28,9 +23,13 @@ use tabmq_protocol::login::{
     AlterUserScramCredentialsRequest, SaslAuthenticateRequest, SaslAuthenticateResponse,
     SaslHandshakeRequest,
 };
+use tabmq_protocol::messages::create_topics_request::CreatableTopic;
+use tabmq_protocol::messages::{ApiVersionsRequest, CreateTopicsRequest, MetadataRequest};
+use tabmq_protocol::{ApiMessage, ErrorCode, Request, StrBytes, encode_request};
 use tabmq_sasl::scram::{ITERATIONS_MIN, from_base64, to_base64};
 use tabmq_sasl::users::ConfiguredUsers;
 use tabmq_sasl::{Mechanism, ScramMechanism, Secret};
+use tabmq_sim::storage::FaultyStorage;
 
 use super::script::Script;
 

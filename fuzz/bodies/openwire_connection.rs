@@ -1,9 +1,9 @@
 //! See `jms_connection`. Each message that the server dispatches has all fields of its type, and no
 //! more.
 
-use tabmq::openwire::codec::{Reader, Writer};
-use tabmq::openwire::{OpenWire, types};
-use tabmq::queue_sim::openwire::{Message, command, handshake, id, message_id, transaction};
+use tabmq_openwire::codec::{Reader, Writer};
+use tabmq_openwire::{OpenWire, types};
+use tabmq_queue_sim::openwire::{Message, command, handshake, id, message_id, transaction};
 
 use super::jms_connection::{self, BLOCK, COMMIT, END, HANDSHAKE, Protocol, SECOND, WAIT, step};
 

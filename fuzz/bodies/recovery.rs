@@ -4,18 +4,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use tabmq::log::io::{Chunk, Claim, IoOp, IoResult, RecoveredLog, SegmentRow};
-use tabmq::log::{
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{
+    LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid,
+};
+use tabmq_log::io::{Chunk, Claim, IoOp, IoResult, RecoveredLog, SegmentRow};
+use tabmq_log::{
     CompactionRules, CutReason, Damaged, LogConfig, PartitionLog, ReadOutcome, RecoveryReport,
     stored_batches,
 };
-use tabmq::protocol::batch::batches;
-use tabmq::protocol::records::BatchOptions;
-use tabmq::sim::storage::FaultyStorage;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{
-    LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid,
-};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::BatchOptions;
+use tabmq_sim::storage::FaultyStorage;
 
 use super::script::{Script, placed, seal};
 

@@ -6,20 +6,18 @@
 //! pass.
 
 use bytes::Bytes;
-use tabmq::broker::Broker;
-use tabmq::config::{BrokerConfig, Profile};
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use tabmq::protocol::messages::{
-    self, CreateTopicsRequest, FindCoordinatorRequest, ProduceRequest,
-};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::BrokerId;
+use tabmq_broker::Broker;
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use tabmq_protocol::messages::{self, CreateTopicsRequest, FindCoordinatorRequest, ProduceRequest};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{
     Request, Response, StrBytes, decode_request, decode_response, encode_request,
 };
-use tabmq::sim::{ClientConn, Latencies, ToClient, World};
-use tabmq::time::{Duration, Instant};
-use tabmq::types::BrokerId;
+use tabmq_sim::{ClientConn, Latencies, ToClient, World};
 
 use super::script::Script;
 

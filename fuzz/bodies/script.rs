@@ -1,9 +1,9 @@
 //! Reads a fuzzer's bytes as decisions. After the last byte every decision is 0.
 
 use bytes::Bytes;
-use tabmq::protocol::batch::{set_base_offset, set_leader_epoch};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::types::{Compression, LeaderEpoch, Offset};
+use tabmq_base::types::{Compression, LeaderEpoch, Offset};
+use tabmq_protocol::batch::{set_base_offset, set_leader_epoch};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
 pub struct Script<'a>(pub &'a [u8]);
 

@@ -1,7 +1,7 @@
 //! Any text is a selector or is refused. A selector's work is bounded, and it never matches
 //! together with its negation.
 
-use tabmq::selector::{CONVERTING, Operand, STEPS_MAX, Selector};
+use tabmq_selector::{CONVERTING, Operand, STEPS_MAX, Selector};
 
 fn field(name: &str) -> Operand<'static> {
     match name.as_bytes()[0] % 10 {

@@ -1,12 +1,11 @@
 //! See `jms_connection`. The first byte chooses the dialect. No text of a client breaks a frame
 //! that another one gets.
 
-use tabmq::jms::Context;
-use tabmq::queue_sim::StompClient;
-use tabmq::queues::{ConnectionId, QueueSpec};
-use tabmq::stomp::Stomp;
-use tabmq::time::Instant;
-use tabmq_stomp::rabbitmq;
+use tabmq_base::time::Instant;
+use tabmq_jms::Context;
+use tabmq_queue_sim::StompClient;
+use tabmq_queues::{ConnectionId, QueueSpec};
+use tabmq_stomp::{Stomp, rabbitmq};
 
 use super::jms_connection::{
     self, BLOCK, COMMIT, Call, END, HANDSHAKE, Protocol, SECOND, Socket, WAIT, step,

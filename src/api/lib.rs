@@ -1,12 +1,4 @@
-//! The API of the crate `tabmq`, without its internals. An app that depends on this crate instead
-//! compiles neither the simulators nor the queue server:
-//!
-//! ```toml
-//! tabmq = { package = "tabmq-api", git = "…" }
-//! ```
-//!
-//! The API is a crate instead of a feature of `tabmq`. Existing programs use `tabmq::sim` with
-//! `default-features = false`, so that crate can't make its internals optional.
+//! The API that the crate `tabmq` exports. Apps may also depend on it as `tabmq-api`.
 
 mod error;
 #[cfg(not(target_arch = "wasm32"))]

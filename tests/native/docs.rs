@@ -3,12 +3,12 @@
 
 use std::path::Path;
 
-use tabmq::config::{
+use tabmq_base::config::{
     BrokerConfig, ConfigEntry, Kind, Profile, Source, client_metrics_entries, group_entries,
     topic_entries,
 };
-use tabmq::sorted::SortedMap;
-use tabmq::types::BrokerId;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::BrokerId;
 use tabmq_protocol::{Api, Caller};
 
 /// A page is written by hand up to this line.

@@ -4,7 +4,7 @@
 use std::panic::catch_unwind;
 use std::path::Path;
 
-use tabmq::rng::Rng;
+use tabmq_base::rng::Rng;
 
 #[path = "../../fuzz/bodies/mod.rs"]
 mod bodies;

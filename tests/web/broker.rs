@@ -8,13 +8,13 @@ use bytes::Bytes;
 use futures_channel::oneshot;
 use js_sys::{ArrayBuffer, Function, Uint8Array};
 use serde_json::json;
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use tabmq::protocol::{
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
+use tabmq_protocol::{
     ApiKey, ErrorCode, Request, Response, StrBytes, batch, decode_response, encode_request,
 };
-use tabmq::web::BrokerHost;
+use tabmq_web::BrokerHost;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen_test::wasm_bindgen_test;
@@ -180,7 +180,7 @@ async fn values(client: &mut Client, name: &str) -> Vec<String> {
 #[wasm_bindgen_test]
 async fn records_acked_over_a_port_are_there_when_the_broker_is_opened_again() {
     let database = "test/broker";
-    tabmq::web::indexed_db::IndexedDb::delete(database)
+    tabmq_web::indexed_db::IndexedDb::delete(database)
         .await
         .unwrap();
     let host = open(database).await;

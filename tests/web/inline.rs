@@ -1,12 +1,12 @@
 //! Small entries of the journal in the rows of turns, in a real IndexedDB.
 
 use js_sys::Function;
-use tabmq::log::io::{Chunk, Claim, IoOp, IoResult, SegmentRow};
-use tabmq::rng::Rng;
-use tabmq::storage::memory::MemoryStorage;
-use tabmq::storage::recovered;
-use tabmq::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
-use tabmq::web::indexed_db::IndexedDb;
+use tabmq_base::rng::Rng;
+use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_log::io::{Chunk, Claim, IoOp, IoResult, SegmentRow};
+use tabmq_storage::memory::MemoryStorage;
+use tabmq_storage::recovered;
+use tabmq_web::indexed_db::IndexedDb;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_test::wasm_bindgen_test;
 

@@ -1,11 +1,11 @@
 //! The journal in a real IndexedDB: what is acked is there after a restart at any step of a move.
 
-use tabmq::log::io::{Chunk, Claim, IoId, IoOp, IoResult, SegmentRow};
-use tabmq::storage::journal::Due;
-use tabmq::storage::memory::MemoryStorage;
-use tabmq::storage::{Storage, recovered};
-use tabmq::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
-use tabmq::web::indexed_db::IndexedDb;
+use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_log::io::{Chunk, Claim, IoId, IoOp, IoResult, SegmentRow};
+use tabmq_storage::memory::MemoryStorage;
+use tabmq_storage::wal::Due;
+use tabmq_storage::{Storage, recovered};
+use tabmq_web::indexed_db::IndexedDb;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 const NAME: &str = "test/journal";

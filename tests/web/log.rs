@@ -1,14 +1,14 @@
 //! A partition's log in IndexedDB. The log does no I/O itself: it hands out operations, and is
 //! given their results.
 
-use tabmq::log::io::IoResult;
-use tabmq::log::{LogConfig, PartitionLog, ReadOutcome};
-use tabmq::protocol::batch::batches;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use tabmq::storage::open_logs;
-use tabmq::time::Instant;
-use tabmq::types::{LeaderEpoch, LogId, Offset};
-use tabmq::web::indexed_db::IndexedDb;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LeaderEpoch, LogId, Offset};
+use tabmq_log::io::IoResult;
+use tabmq_log::{LogConfig, PartitionLog, ReadOutcome};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
+use tabmq_storage::open_logs;
+use tabmq_web::indexed_db::IndexedDb;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::support::{execute, step};

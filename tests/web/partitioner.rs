@@ -1,7 +1,7 @@
 //! A record's key decides its partition, by the same hash as in Kafka's own clients.
 
-use tabmq::client::murmur2;
 use tabmq::{Cluster, Error, Record};
+use tabmq_client::murmur2;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::support::step;

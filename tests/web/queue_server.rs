@@ -7,10 +7,10 @@ use std::rc::Rc;
 
 use js_sys::{ArrayBuffer, Date, Uint8Array};
 use tabmq::Cluster;
-use tabmq::client::{ClientInput, ConnId, NetOutput};
-use tabmq::queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId};
-use tabmq::queue_sim::{AmqpClient, Login, Received};
-use tabmq::time::Instant;
+use tabmq_base::time::Instant;
+use tabmq_client::{ClientInput, ConnId, NetOutput};
+use tabmq_queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId};
+use tabmq_queue_sim::{AmqpClient, Login, Received};
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};

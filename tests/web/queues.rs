@@ -1,8 +1,8 @@
 //! The RabbitMQ-compatible queue server, with its journal on three brokers in Web Workers.
 
 use tabmq::Cluster;
-use tabmq::queue_sim::{CHANNEL, Method, methods};
-use tabmq::queues::Table;
+use tabmq_queue_sim::{CHANNEL, Method, methods};
+use tabmq_queues::Table;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::queue_server::QueueServer;

@@ -6,12 +6,12 @@ use std::rc::Rc;
 use bytes::Bytes;
 use js_sys::{Array, Function, Uint8Array};
 use rexie::{ObjectStore, Rexie, TransactionMode};
-use tabmq::log::io::{Chunk, Claim, IoError, IoId, IoOp, IoResult, SegmentRow};
-use tabmq::protocol::checksum::crc32c;
-use tabmq::storage::journal::ENTRIES;
-use tabmq::storage::{Storage, conformance, recovered};
-use tabmq::types::{LogId, Offset};
-use tabmq::web::indexed_db::IndexedDb;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, Claim, IoError, IoId, IoOp, IoResult, SegmentRow};
+use tabmq_protocol::checksum::crc32c;
+use tabmq_storage::wal::ENTRIES;
+use tabmq_storage::{Storage, conformance, recovered};
+use tabmq_web::indexed_db::IndexedDb;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::spawn_local;
 use wasm_bindgen_test::wasm_bindgen_test;
@@ -629,7 +629,7 @@ async fn reads_skip_and_repeat_nothing_however_the_sizes_and_distances_of_chunks
     IndexedDb::delete("test/uneven").await.unwrap();
     let db = IndexedDb::open("test/uneven").await.unwrap();
     let log = LogId::METADATA;
-    let mut rng = tabmq::rng::Rng::new(1);
+    let mut rng = tabmq_base::rng::Rng::new(1);
     let mut chunks = Vec::new();
     let mut base = 0;
     for _ in 0..16 {

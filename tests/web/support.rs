@@ -2,10 +2,10 @@
 
 use gloo_timers::future::TimeoutFuture;
 use js_sys::{Date, JSON};
-use tabmq::log::io::{IoId, IoOp, IoResult};
-use tabmq::storage::Storage;
-use tabmq::web::indexed_db::IndexedDb;
 use tabmq::{Consumer, Error, Message};
+use tabmq_log::io::{IoId, IoOp, IoResult};
+use tabmq_storage::Storage;
+use tabmq_web::indexed_db::IndexedDb;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 

@@ -3,10 +3,10 @@
 
 use bytes::Bytes;
 use rexie::{Rexie, TransactionMode};
-use tabmq::log::io::{Chunk, Claim, IoId, IoOp, IoResult, SegmentRow};
-use tabmq::storage::{Storage, conformance, recovered};
-use tabmq::types::{LogId, Offset};
-use tabmq::web::indexed_db::IndexedDb;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, Claim, IoId, IoOp, IoResult, SegmentRow};
+use tabmq_storage::{Storage, conformance, recovered};
+use tabmq_web::indexed_db::IndexedDb;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::support::execute;

@@ -34,7 +34,6 @@ pub use client::{ProducerHost, partition_of};
 pub use consumer::ConsumerHost;
 pub use copier::CopierHost;
 pub use host::BrokerHost;
-pub use indexed_db as storage;
 pub use indexed_db::keeps_what_workers_leave;
 pub use share::ShareConsumerHost;
 pub use tabmq_sasl_web::SaslLoginHost;

@@ -3,9 +3,9 @@
 //! may or may not be in the log.
 
 use crate::support::Bench;
-use tabmq::rng::Rng;
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, TopicPartition};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, TopicPartition};
 
 const SEEDS: u64 = 200;
 const STEPS: usize = 60;

@@ -2,10 +2,10 @@
 //! them.
 
 use crate::support::Bench;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{ErrorCode, Response, StrBytes};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId as Node;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId as Node;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 const BROKER: Node = Node(1);
 

@@ -2,9 +2,9 @@
 //! there are no transactions.
 
 use crate::support::Bench;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{Response, StrBytes};
-use tabmq::types::BrokerId;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{Response, StrBytes};
 
 const TOPIC: &str = "orders";
 const GROUP: &str = "readers";

@@ -4,10 +4,10 @@
 
 use crate::support::Bench;
 use bytes::Bytes;
-use tabmq::protocol::messages::{BrokerId as BrokerIdOfWire, *};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{ErrorCode, Request, Response, StrBytes};
-use tabmq::types::{BrokerId, ProducerEpoch, ProducerId};
+use tabmq_base::types::{BrokerId, ProducerEpoch, ProducerId};
+use tabmq_protocol::messages::{BrokerId as BrokerIdOfWire, *};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 /// A batch whose header claims `count` records, followed by `body`.
 fn forged(count: i32, body: &[u8]) -> Bytes {

@@ -6,18 +6,18 @@ use std::collections::BTreeMap;
 use crate::support;
 use crate::support::Bench;
 use bytes::Bytes;
-use tabmq::event::ClusterEvent;
-use tabmq::log::io::{IoOp, IoResult};
-use tabmq::protocol::messages::*;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
-use tabmq::protocol::{ErrorCode, Response, StrBytes, batch};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, LogId, PartitionIndex};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, LogId, PartitionIndex};
+use tabmq_log::io::{IoOp, IoResult};
+use tabmq_protocol::messages::*;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
+use tabmq_protocol::{ErrorCode, Response, StrBytes, batch};
 
 const TOPIC: &str = "orders";
 
-fn name(topic: &str) -> tabmq::protocol::messages::TopicName {
-    tabmq::protocol::messages::TopicName(StrBytes::from_string(topic.to_owned()))
+fn name(topic: &str) -> tabmq_protocol::messages::TopicName {
+    tabmq_protocol::messages::TopicName(StrBytes::from_string(topic.to_owned()))
 }
 
 fn text(text: &str) -> StrBytes {
@@ -166,7 +166,7 @@ fn partition_log(bench: &Bench) -> LogId {
         .unwrap();
     let (topic_id, _) = broker
         .image()
-        .topic_named(&tabmq::types::TopicName::from(TOPIC))
+        .topic_named(&tabmq_base::types::TopicName::from(TOPIC))
         .unwrap();
     LogId {
         topic_id,

@@ -2,10 +2,10 @@
 
 use crate::support;
 use crate::support::Bench;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{Request, Response, encode_request};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{Request, Response, encode_request};
 
 #[test]
 fn three_brokers_elect_a_controller_and_are_all_unfenced() {

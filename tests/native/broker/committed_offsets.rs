@@ -2,13 +2,13 @@
 //! configs.
 
 use crate::support::{Bench, START, configs};
-use tabmq::coordinator::partition_for;
-use tabmq::protocol::consumer_protocol::encode_subscription;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{Request, Response, StrBytes};
-use tabmq::sim::{Latencies, World};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_coordinator::partition_for;
+use tabmq_protocol::consumer_protocol::encode_subscription;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{Request, Response, StrBytes};
+use tabmq_sim::{Latencies, World};
 
 const GROUP: &str = "readers";
 const COORDINATOR_NOT_AVAILABLE: i16 = 15;

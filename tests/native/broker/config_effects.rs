@@ -2,17 +2,17 @@
 //! compares a measure of it.
 
 use crate::support::{self, Bench};
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::messages::incremental_alter_configs_request::{
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::messages::incremental_alter_configs_request::{
     AlterConfigsResource, AlterableConfig,
 };
-use tabmq::protocol::messages::*;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{Response, StrBytes};
-use tabmq::rng::Rng;
-use tabmq::sim::{Latencies, World};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{Response, StrBytes};
+use tabmq_sim::{Latencies, World};
 
 const FIRST: BrokerId = BrokerId(1);
 const SECOND: Duration = Duration::from_secs(1);
@@ -517,8 +517,8 @@ fn known_producers(config: Config) -> u64 {
     let mut bench = cluster(1, &[config]);
     let mut batch = BatchBuilder::new(BatchOptions::default());
     batch.set_producer(
-        tabmq::types::ProducerId(7),
-        tabmq::types::ProducerEpoch(0),
+        tabmq_base::types::ProducerId(7),
+        tabmq_base::types::ProducerEpoch(0),
         0,
     );
     batch.push(bench.world.now().as_timestamp(), None, None, &[]);

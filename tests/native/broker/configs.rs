@@ -2,11 +2,11 @@
 //! Kafka 4.4.0 to the same requests.
 
 use crate::support::Bench;
-use tabmq::protocol::messages::{describe_configs_response as described, *};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{Request, Response, StrBytes};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId as Node, ProducerEpoch, ProducerId};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId as Node, ProducerEpoch, ProducerId};
+use tabmq_protocol::messages::{describe_configs_response as described, *};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{Request, Response, StrBytes};
 
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
@@ -63,7 +63,9 @@ fn alter(bench: &mut Bench, kind: i8, name: &str, ops: &[Op<'_>]) -> (i16, Optio
         panic!("{response:?}")
     };
     // Waits until every broker has the change.
-    bench.world.run_for(tabmq::time::Duration::from_millis(100));
+    bench
+        .world
+        .run_for(tabmq_base::time::Duration::from_millis(100));
     let answer = &response.responses[0];
     (
         answer.error_code,

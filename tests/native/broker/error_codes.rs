@@ -8,11 +8,11 @@ use std::net::TcpStream;
 
 use crate::support;
 use crate::support::Bench;
-use tabmq::coordinator::partition_for;
-use tabmq::protocol::messages::{BrokerId as NodeId, *};
-use tabmq::protocol::{ApiKey, Request, Response, StrBytes, decode_response, encode_request};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, Uuid};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, Uuid};
+use tabmq_coordinator::partition_for;
+use tabmq_protocol::messages::{BrokerId as NodeId, *};
+use tabmq_protocol::{ApiKey, Request, Response, StrBytes, decode_response, encode_request};
 
 /// Partition 0 of a topic, as a share group reads it.
 const SHARE_KEY: &str = "s:AAAAAAAAQACAAAAAAAAAAQ:0";

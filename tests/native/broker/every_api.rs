@@ -5,16 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::support::Bench;
 use bytes::{BufMut, Bytes, BytesMut};
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::{BrokerId as NodeId, *};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, Uuid};
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::{BrokerId as NodeId, *};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{
     ApiKey, Caller, Request, Response, StrBytes, caller_of, decode_response, encode_request,
     supported_versions,
 };
-use tabmq::sim::{ClientConn, ToClient};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, Uuid};
+use tabmq_sim::{ClientConn, ToClient};
 
 pub(super) const TOPIC: &str = "orders";
 const GROUP: &str = "readers";

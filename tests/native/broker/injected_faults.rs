@@ -4,13 +4,12 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use tabmq::broker::{Fault, FaultSource};
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{ApiKey, ErrorCode, Request, Response, encode_request};
-use tabmq::sim::ToClient;
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, Uuid};
-use tabmq_broker::{FaultFilters, FaultRule, FaultRules};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, Uuid};
+use tabmq_broker::{Fault, FaultFilters, FaultRule, FaultRules, FaultSource};
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, encode_request};
+use tabmq_sim::ToClient;
 
 use super::every_api::{Named, TOPIC, request, served, text};
 use crate::support::Bench;
@@ -437,17 +436,14 @@ fn a_share_session_keeps_a_partition_that_failed_and_its_records() {
             .world
             .send(conn, encode_request(2, 1, None, fetch.into()).unwrap());
         bench.world.run_for(Duration::from_secs(2));
-        let mut frames = tabmq::protocol::frame::FrameReader::new(1 << 20);
+        let mut frames = tabmq_protocol::frame::FrameReader::new(1 << 20);
         while let Some(arrived) = bench.world.pop_inbox() {
             if let ToClient::Bytes(_, bytes) = arrived {
                 frames.push(bytes);
             }
         }
-        let response = tabmq::protocol::decode_response(
-            ApiKey::ShareFetch,
-            2,
-            frames.next().unwrap().unwrap(),
-        );
+        let response =
+            tabmq_protocol::decode_response(ApiKey::ShareFetch, 2, frames.next().unwrap().unwrap());
         let Ok((_, Response::ShareFetch(response))) = response else {
             panic!()
         };

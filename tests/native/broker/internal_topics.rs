@@ -2,15 +2,14 @@
 //! coordinator needs them first.
 
 use crate::support::{Bench, START, configs};
-use tabmq::protocol::messages::{CreateTopicsRequest, MetadataResponse};
-use tabmq::protocol::messages::{
-    DescribeConfigsRequest, MetadataRequest, TopicName, create_topics_request::CreatableTopic,
-    describe_configs_request::DescribeConfigsResource, metadata_request::MetadataRequestTopic,
-    metadata_response::MetadataResponseTopic,
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::messages::{
+    CreateTopicsRequest, DescribeConfigsRequest, MetadataRequest, MetadataResponse, TopicName,
+    create_topics_request::CreatableTopic, describe_configs_request::DescribeConfigsResource,
+    metadata_request::MetadataRequestTopic, metadata_response::MetadataResponseTopic,
 };
-use tabmq::protocol::{ErrorCode, Response, StrBytes};
-use tabmq::sim::{Latencies, World};
-use tabmq::types::BrokerId;
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
+use tabmq_sim::{Latencies, World};
 
 const BROKER: BrokerId = BrokerId(1);
 const TOPIC: i8 = 2;

@@ -1,15 +1,15 @@
 //! Clients that exceed their quota are throttled as by Kafka's `ClientQuotaManager`.
 
 use crate::support::Bench;
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::{describe_client_quotas_request::ComponentData, *};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::{describe_client_quotas_request::ComponentData, *};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{
     Request, Response, StrBytes, decode_response, encode_request, newest_version,
 };
-use tabmq::sim::{ClientConn, ToClient};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_sim::{ClientConn, ToClient};
 
 const CLIENT: &str = "greedy";
 /// Bytes per second.

@@ -1,13 +1,13 @@
 //! Every replica is damaged: together they still serve each record that one of them has.
 
-use tabmq::protocol::batch::BatchHeader;
-use tabmq::protocol::messages::fetch_request::{FetchPartition, FetchTopic};
-use tabmq::protocol::messages::{FetchRequest, TopicName};
-use tabmq::protocol::{ErrorCode, encode_request};
-use tabmq::rng::Rng;
-use tabmq::sim::{Latencies, World};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, LogId, Offset};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, LogId, Offset};
+use tabmq_protocol::batch::BatchHeader;
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
+use tabmq_protocol::messages::{FetchRequest, TopicName};
+use tabmq_protocol::{ErrorCode, encode_request};
+use tabmq_sim::{Latencies, World};
 
 use crate::support::{Bench, START, all_values, configs, leader_in};
 

@@ -1,13 +1,13 @@
 //! All brokers end, storage is damaged or deleted, and they start again: a record survives while
 //! one replica has it.
 
-use tabmq::event::ClusterEvent;
-use tabmq::log::io::IoOp;
-use tabmq::protocol::messages::UpdateFeaturesRequest;
-use tabmq::protocol::messages::update_features_request::FeatureUpdateKey;
-use tabmq::sim::{Latencies, World};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, LogId, Offset, TopicName};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, LogId, Offset, TopicName};
+use tabmq_log::io::IoOp;
+use tabmq_protocol::messages::UpdateFeaturesRequest;
+use tabmq_protocol::messages::update_features_request::FeatureUpdateKey;
+use tabmq_sim::{Latencies, World};
 
 use crate::support::{Bench, START, configs, leader_in};
 
@@ -139,7 +139,7 @@ const DAMAGES: [(&str, Damage); 7] = [
 fn the_others_repair_any_one_broker_whatever_the_configs_and_the_order_of_starts() {
     let mut without_elr = filled(&[]);
     let off = FeatureUpdateKey::default()
-        .with_feature(tabmq::controller::ELR_FEATURE.into())
+        .with_feature(tabmq_controller::ELR_FEATURE.into())
         .with_upgrade_type(2);
     without_elr.0.ask(
         ALL[0],

@@ -7,12 +7,12 @@ use crate::support;
 use crate::support::Bench;
 use crate::support::clients::{client_options, ms, producer_options};
 use bytes::Bytes;
-use tabmq::client::*;
-use tabmq::log::io::IoOp;
-use tabmq::protocol::ApiKey;
-use tabmq::sim::clients::{Clients, Handle};
-use tabmq::sim::{Latencies, Tapped, World};
-use tabmq::types::{BrokerId, Compression, TopicName};
+use tabmq_base::types::{BrokerId, Compression, TopicName};
+use tabmq_client::*;
+use tabmq_log::io::IoOp;
+use tabmq_protocol::ApiKey;
+use tabmq_sim::clients::{Clients, Handle};
+use tabmq_sim::{Latencies, Tapped, World};
 
 const BROKER: BrokerId = BrokerId(1);
 const TOPIC: &str = "tasks";

@@ -1,10 +1,10 @@
 //! ShareFetch (KIP-932) waits for records as its request says.
 
 use crate::support::Bench;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{Request, Response, StrBytes, encode_request};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, TopicName, Uuid};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, TopicName, Uuid};
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{Request, Response, StrBytes, encode_request};
 
 const GROUP_RESOURCE: i8 = 32;
 

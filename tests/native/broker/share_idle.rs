@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use crate::support::Bench;
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{Response, StrBytes, encode_request};
-use tabmq::sorted::SEARCHES;
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, TopicName};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SEARCHES;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{Response, StrBytes, encode_request};
 
 const BROKER: BrokerId = BrokerId(1);
 const PARTITIONS: i32 = 1000;

@@ -2,15 +2,15 @@
 //! failure as soon as a busy one does, and keeps the timers of its logs.
 
 use crate::support::{self, Bench};
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::messages::incremental_alter_configs_request::{
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::messages::incremental_alter_configs_request::{
     AlterConfigsResource, AlterableConfig,
 };
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{Response, StrBytes};
-use tabmq::sim::{Latencies, World};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{Response, StrBytes};
+use tabmq_sim::{Latencies, World};
 
 const SECOND: Duration = Duration::from_secs(1);
 const DAY: Duration = Duration::from_secs(24 * 3600);

@@ -1,14 +1,13 @@
 //! While nothing fails, each step of a start is woken by the event that it waits for.
 
-use tabmq::broker::Broker;
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::{self, *};
-use tabmq::protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
-use tabmq::sim::{ClientConn, Latencies, Tapped, ToClient, World};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
-use tabmq_broker::{HoldClients, use_test_profile};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_broker::{Broker, HoldClients, use_test_profile};
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::{self, *};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
+use tabmq_sim::{ClientConn, Latencies, Tapped, ToClient, World};
 
 use crate::support::clients::ms;
 use crate::support::{Bench, START, configs};

@@ -2,11 +2,11 @@
 //! work when the storage is full.
 
 use crate::support::Bench;
-use tabmq::log::io::IoError;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{ErrorCode, Response, StrBytes};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_log::io::IoError;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 const BROKER: BrokerId = BrokerId(1);
 

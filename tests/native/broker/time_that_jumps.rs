@@ -4,14 +4,14 @@
 
 use crate::support;
 use crate::support::Bench;
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{ErrorCode, Request, Response, StrBytes, decode_response, encode_request};
-use tabmq::sim::{ClientConn, ToClient};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ErrorCode, Request, Response, StrBytes, decode_response, encode_request};
+use tabmq_sim::{ClientConn, ToClient};
 
 const HOUR: Duration = Duration::from_secs(3600);
 

@@ -3,11 +3,11 @@
 //! partitions first, and those that don't (`transaction.version` 2).
 
 use crate::support::Bench;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{ErrorCode, Request, Response, StrBytes};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, ProducerEpoch};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, ProducerEpoch};
+use tabmq_protocol::messages::*;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 const TOPIC: &str = "orders";
 const GROUP: &str = "readers";

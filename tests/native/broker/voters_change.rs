@@ -2,10 +2,10 @@
 //! the change is committed and all brokers know it.
 
 use crate::support::Bench;
-use tabmq::client::{Admin, AdminCall, ClientOptions};
-use tabmq::sim::clients::{Clients, Handle};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_client::{Admin, AdminCall, ClientOptions};
+use tabmq_sim::clients::{Clients, Handle};
 
 struct Rig {
     bench: Bench,

@@ -1,7 +1,7 @@
 //! The admin client.
 
-use tabmq::client::*;
-use tabmq::protocol::ErrorCode;
+use tabmq_client::*;
+use tabmq_protocol::ErrorCode;
 
 use super::rig::*;
 

@@ -1,8 +1,8 @@
 //! Tests of behaviour that all clients share.
 
-use tabmq::client::*;
-use tabmq::log::io::IoError;
-use tabmq::types::{BrokerId, TopicName};
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_client::*;
+use tabmq_log::io::IoError;
 
 use super::load::*;
 use super::rig::*;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use tabmq::client::*;
-use tabmq::rng::Rng;
-use tabmq::time::Instant;
-use tabmq::types::{BrokerId, TopicName};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_client::*;
 
 use super::load::*;
 use super::rig::*;
@@ -97,7 +97,7 @@ fn the_first_group_of_a_cluster_waits_little_longer_than_its_coordinators_topic_
     let mut rig = Rig::with_topic(1, 1);
     rig.bench.world.set_latencies(
         ms(2),
-        tabmq::sim::Latencies {
+        tabmq_sim::Latencies {
             network_max: ms(0),
             storage_max: ms(0),
         },
@@ -603,7 +603,7 @@ fn committed(rig: &mut Rig) -> Vec<String> {
 /// Polls for a batch of one partition. Returns its offsets.
 fn poll_offsets(
     rig: &mut Rig,
-    consumer: &tabmq::sim::clients::Handle<Consumer>,
+    consumer: &tabmq_sim::clients::Handle<Consumer>,
     wait: u64,
 ) -> Vec<i64> {
     let call = ConsumerCall::Poll {
@@ -620,7 +620,7 @@ fn poll_offsets(
         .collect()
 }
 
-fn subscribed(rig: &mut Rig, options: ConsumerOptions) -> tabmq::sim::clients::Handle<Consumer> {
+fn subscribed(rig: &mut Rig, options: ConsumerOptions) -> tabmq_sim::clients::Handle<Consumer> {
     let consumer = rig.clients.add(Consumer::new(options));
     let topics = vec![TopicName::from(TOPIC)];
     rig.answer(

@@ -4,12 +4,12 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use tabmq::client::*;
-use tabmq::rng::Rng;
-use tabmq::sim::clients::Handle;
-use tabmq::time::Instant;
-use tabmq::types::TopicName;
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Instant;
+use tabmq_base::types::TopicName;
 use tabmq_client::DeliveryControl;
+use tabmq_client::*;
+use tabmq_sim::clients::Handle;
 
 use super::load::*;
 use super::rig::*;

@@ -6,14 +6,14 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use tabmq::client::*;
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::{
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_client::*;
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::{
     ApiKey, ErrorCode, Request, RequestFrame, Response, decode_request, decode_response,
     encode_response,
 };
-use tabmq::sim::clients::Handle;
-use tabmq::time::{Duration, Instant, earliest};
+use tabmq_sim::clients::Handle;
 
 use super::rig::*;
 

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tabmq::client::*;
-use tabmq::sim::World;
-use tabmq::sim::clients::Handle;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::TopicName;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::TopicName;
+use tabmq_client::*;
+use tabmq_sim::World;
+use tabmq_sim::clients::Handle;
 
 use super::rig::*;
 

@@ -1,7 +1,7 @@
 //! Work follows what has changed, in brokers and clients. Searches in maps stand for the work.
 
-use tabmq::client::*;
-use tabmq::sorted::SEARCHES;
+use tabmq_base::sorted::SEARCHES;
+use tabmq_client::*;
 
 use super::load::*;
 use super::rig::*;

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tabmq::client::*;
-use tabmq::protocol::{ErrorCode, Response};
-use tabmq::rng::Rng;
-use tabmq::types::BrokerId;
+use tabmq_base::rng::Rng;
+use tabmq_base::types::BrokerId;
+use tabmq_client::*;
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::link::Link;
 use super::rig::*;

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use tabmq::client::*;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{ApiKey, ErrorCode, Response};
-use tabmq::rng::Rng;
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, TopicName, Uuid};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, TopicName, Uuid};
+use tabmq_client::*;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::link::*;
 use super::rig::*;
@@ -593,17 +593,13 @@ fn a_renewal_is_refused_before_kafka_4_2_and_the_record_can_still_be_accepted() 
         outcome,
     };
     let error = rig
-        .answer(
-            &worker,
-            acknowledge(tabmq::client::Outcome::Renew),
-            ms(1000),
-        )
+        .answer(&worker, acknowledge(tabmq_client::Outcome::Renew), ms(1000))
         .unwrap_err();
     assert!(error.message.contains("Kafka 4.2"), "{error:?}");
     assert!(link.borrow().times(ApiKey::ShareAcknowledge).is_empty());
     rig.answer(
         &worker,
-        acknowledge(tabmq::client::Outcome::Accept),
+        acknowledge(tabmq_client::Outcome::Accept),
         ms(1000),
     )
     .unwrap();

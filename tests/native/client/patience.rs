@@ -1,10 +1,10 @@
 //! Clients back off while something fails, wait while they are throttled, and work over slow links.
 
-use tabmq::client::*;
-use tabmq::protocol::{ApiKey, ErrorCode, Response};
-use tabmq::sim::clients::Handle;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::TopicName;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::TopicName;
+use tabmq_client::*;
+use tabmq_protocol::{ApiKey, ErrorCode, Response};
+use tabmq_sim::clients::Handle;
 
 use super::link::*;
 use super::rig::*;

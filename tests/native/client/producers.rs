@@ -1,12 +1,12 @@
 //! Producers: acknowledged records are in the log once and in order, and every call ends by its
 //! deadline.
 
-use tabmq::client::*;
-use tabmq::protocol::ErrorCode;
-use tabmq::rng::Rng;
-use tabmq::sim::{Latencies, World};
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, Compression, TopicName};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, Compression, TopicName};
+use tabmq_client::*;
+use tabmq_protocol::ErrorCode;
+use tabmq_sim::{Latencies, World};
 
 use super::load::*;
 use super::rig::*;

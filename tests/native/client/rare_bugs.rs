@@ -2,12 +2,12 @@
 //! its bug and with it.
 
 use bytes::Bytes;
-use tabmq::broker::{Conn, Input};
-use tabmq::client::*;
-use tabmq::effects::Lane;
-use tabmq::mutation::{Mutation, switch_on};
-use tabmq::protocol::{ApiKey, ErrorCode, Request, Response};
-use tabmq::types::TopicName;
+use tabmq_base::mutation::{Mutation, switch_on};
+use tabmq_base::types::TopicName;
+use tabmq_broker::{Conn, Input};
+use tabmq_client::*;
+use tabmq_effects::Lane;
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response};
 
 use super::link::*;
 use super::patience::{poll, start};

@@ -5,14 +5,14 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use tabmq::client::*;
-use tabmq::protocol::error::wire_name;
-use tabmq::protocol::{ApiKey, ErrorCode, supported_versions};
-use tabmq::sim::clients::Handle;
-use tabmq::time::Duration;
-use tabmq::types::{Offset, TopicName};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{Offset, TopicName};
+use tabmq_client::*;
 use tabmq_client::{BatchCall, BatchClient, Bound, Writes};
+use tabmq_protocol::error::wire_name;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ApiKey, ErrorCode, supported_versions};
+use tabmq_sim::clients::Handle;
 
 use super::link::*;
 use super::rig::*;
@@ -720,7 +720,7 @@ fn a_producer_notices_at_once_that_a_permission_is_revoked_or_granted() {
     let call = producer.call(&mut rig.bench.world, one_record());
     rig.run_for(ms(200));
     link.borrow_mut().change = Some(Box::new(|response| {
-        if let tabmq::protocol::Response::Metadata(body) = response {
+        if let tabmq_protocol::Response::Metadata(body) = response {
             body.topics[0].error_code = ErrorCode::TopicAuthorizationFailed.code();
             body.topics[0].partitions.clear();
         }

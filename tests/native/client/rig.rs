@@ -1,13 +1,13 @@
 //! A cluster of three brokers and its clients, for the tests in this folder.
 
 use bytes::Bytes;
-use tabmq::client::*;
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::ErrorCode;
-use tabmq::sim::clients::{Clients, Handle};
-use tabmq::sim::{Latencies, World};
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{BrokerId, Compression, TopicName};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, Compression, TopicName};
+use tabmq_client::*;
+use tabmq_protocol::ErrorCode;
+use tabmq_sim::clients::{Clients, Handle};
+use tabmq_sim::{Latencies, World};
 
 pub use crate::support::clients::{client_options, ms, producer_options};
 use crate::support::{self, Bench};

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tabmq::client::*;
-use tabmq::event::ClusterEvent;
-use tabmq::rng::Rng;
-use tabmq::sim::clients::Handle;
-use tabmq::sorted::SEARCHES;
-use tabmq::types::{BrokerId, TopicName};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SEARCHES;
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_client::*;
+use tabmq_sim::clients::Handle;
 
 use super::departures::ages_ms;
 use super::load::*;

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tabmq::client::*;
-use tabmq::protocol::ErrorCode;
-use tabmq::rng::Rng;
-use tabmq::sim::Latencies;
-use tabmq::sim::clients::Handle;
-use tabmq::time::Duration;
-use tabmq::types::{BrokerId, TopicName};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_client::*;
+use tabmq_protocol::ErrorCode;
+use tabmq_sim::Latencies;
+use tabmq_sim::clients::Handle;
 
 use super::load::{Reader, run_all};
 use super::rig::*;

@@ -2,13 +2,13 @@
 //! so a step that waits for one of their timers does not end. On instant links and storage, a step
 //! must take no time, so no broker's timer fires either.
 
-use tabmq::client::*;
-use tabmq::event::ClusterEvent;
-use tabmq::sim::clients::Handle;
-use tabmq::sim::{Latencies, World};
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{BrokerId, TopicName};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, TopicName};
 use tabmq_client::DeliveryControl;
+use tabmq_client::*;
+use tabmq_sim::clients::Handle;
+use tabmq_sim::{Latencies, World};
 
 use super::rig::*;
 use super::transactions::options_for;
@@ -454,7 +454,7 @@ fn the_first_share_consumer_joins_reads_acknowledges_and_leaves() {
         let worker = cluster.add(ShareConsumer::new(ShareOptions {
             client: cluster.options("worker"),
             group_id: "workers".to_owned(),
-            member_id: tabmq::rng::Rng::new(1).uuid().to_string(),
+            member_id: tabmq_base::rng::Rng::new(1).uuid().to_string(),
             records_max: 1,
             strict_limit: true,
             fetch_wait: ms(500),

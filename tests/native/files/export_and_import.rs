@@ -8,15 +8,15 @@ use crate::support;
 use crate::support::Bench;
 use crate::support::clients::{client_options, ms, producer_options};
 use bytes::Bytes;
-use tabmq::client::*;
-use tabmq::event::ClusterEvent;
-use tabmq::files::{PartitionWriter, TopicReader, without};
-use tabmq::protocol::ErrorCode;
-use tabmq::protocol::batch::{BatchHeader, batches};
-use tabmq::protocol::records::{Record, decode_records};
-use tabmq::sim::clients::{Clients, Handle};
-use tabmq::sim::{Latencies, World};
-use tabmq::types::{BrokerId, Compression, Offset, PartitionIndex, TopicName};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::types::{BrokerId, Compression, Offset, PartitionIndex, TopicName};
+use tabmq_client::*;
+use tabmq_files::{PartitionWriter, TopicReader, without};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::{BatchHeader, batches};
+use tabmq_protocol::records::{Record, decode_records};
+use tabmq_sim::clients::{Clients, Handle};
+use tabmq_sim::{Latencies, World};
 
 type Files = BTreeMap<String, Bytes>;
 

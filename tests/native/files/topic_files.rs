@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;
 
-use tabmq::files::{
+use tabmq_base::types::{Compression, LeaderEpoch, Offset, PartitionIndex, TopicName};
+use tabmq_files::{
     Fault, FileError, PartitionWriter, TopicFacts, TopicReader, is_producible, log_end, rewrite,
 };
-use tabmq::protocol::batch::{BatchError, BatchHeader, batches, set_base_offset, set_leader_epoch};
-use tabmq::protocol::compacted::{Compacted, Tombstones, compact_batch};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, Record, check_records, decode_records};
-use tabmq::types::{Compression, LeaderEpoch, Offset, PartitionIndex, TopicName};
+use tabmq_protocol::batch::{BatchError, BatchHeader, batches, set_base_offset, set_leader_epoch};
+use tabmq_protocol::compacted::{Compacted, Tombstones, compact_batch};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, check_records, decode_records};
 
 type Files = BTreeMap<String, Bytes>;
 
@@ -94,7 +94,7 @@ fn written(
         segment_bytes,
     );
     let mut files = Files::new();
-    let mut take = |pieces: Vec<tabmq::files::Piece>| {
+    let mut take = |pieces: Vec<tabmq_files::Piece>| {
         for piece in pieces {
             let file = files.entry(piece.path.to_string()).or_default();
             *file = [file.as_ref(), piece.bytes.as_ref()].concat().into();

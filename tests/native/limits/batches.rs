@@ -1,13 +1,13 @@
 //! Large batches, and small ones that decompress to large ones.
 
 use bytes::Bytes;
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::ErrorCode::*;
-use tabmq::protocol::messages::produce_response::PartitionProduceResponse;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{Request, encode_request};
-use tabmq::types::{Compression, TopicPartition};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::types::{Compression, TopicPartition};
+use tabmq_protocol::ErrorCode::*;
+use tabmq_protocol::messages::produce_response::PartitionProduceResponse;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{Request, encode_request};
 
 use super::*;
 

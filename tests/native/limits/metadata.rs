@@ -1,11 +1,11 @@
 //! Topics, partitions, configs and quotas.
 
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::ErrorCode::*;
-use tabmq::protocol::messages::{BrokerId as NodeId, *};
+use tabmq_base::event::ClusterEvent;
+use tabmq_protocol::ErrorCode::*;
+use tabmq_protocol::messages::{BrokerId as NodeId, *};
 
 use super::*;
-use tabmq::types::BrokerId;
+use tabmq_base::types::BrokerId;
 
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;

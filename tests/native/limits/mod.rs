@@ -5,12 +5,12 @@ mod batches;
 mod metadata;
 mod requests;
 use crate::support::{self, Bench};
-use tabmq::protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use tabmq::protocol::messages::{CreateTopicsRequest, TopicName};
-use tabmq::protocol::{ErrorCode, Response, StrBytes};
-use tabmq::sim::{Latencies, World};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+use tabmq_protocol::messages::{CreateTopicsRequest, TopicName};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
+use tabmq_sim::{Latencies, World};
 
 const ONE: BrokerId = BrokerId(1);
 

@@ -1,12 +1,12 @@
 //! Connections, the shapes of requests, and the names that coordinators store.
 
 use bytes::Bytes;
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::ErrorCode::*;
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::{DecodeError, Request, decode_request, decode_response, encode_request};
-use tabmq::sim::ToClient;
+use tabmq_base::event::ClusterEvent;
+use tabmq_protocol::ErrorCode::*;
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{DecodeError, Request, decode_request, decode_response, encode_request};
+use tabmq_sim::ToClient;
 
 use super::*;
 

@@ -7,17 +7,17 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;
-use tabmq::log::io::{IoError, IoOp, IoResult};
-use tabmq::log::{
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{Compression, LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq_log::io::{IoError, IoOp, IoResult};
+use tabmq_log::{
     AppendError, CompactionRules, LogConfig, LogOpening, PartitionLog, ReadOutcome, stored_batches,
     unsealed,
 };
-use tabmq::protocol::batch;
-use tabmq::protocol::marker::TxnMarker;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
-use tabmq::sim::storage::FaultyStorage;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{Compression, LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::batch;
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
+use tabmq_sim::storage::FaultyStorage;
 
 #[derive(Debug, Clone)]
 enum Op {

@@ -6,18 +6,19 @@ use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
-use tabmq::log::io::{Chunk, IoOp, SegmentRow};
-use tabmq::log::{CompactionRules, Damaged, LogConfig, LogOpening, PartitionLog, RecoveryReport};
-use tabmq::protocol::batch::{batches, set_base_offset, set_leader_epoch};
-use tabmq::protocol::marker::TxnMarker;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use tabmq::storage::memory::MemoryStorage;
-use tabmq::storage::open_logs;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{
     LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid,
 };
-use tabmq_log::Losses;
+use tabmq_log::io::{Chunk, IoOp, SegmentRow};
+use tabmq_log::{
+    CompactionRules, Damaged, LogConfig, LogOpening, Losses, PartitionLog, RecoveryReport,
+};
+use tabmq_protocol::batch::{batches, set_base_offset, set_leader_epoch};
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
+use tabmq_storage::memory::MemoryStorage;
+use tabmq_storage::open_logs;
 
 const ID: LogId = LogId {
     topic_id: TopicId(Uuid::from_u128(7)),

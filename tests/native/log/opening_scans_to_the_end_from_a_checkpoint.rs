@@ -5,13 +5,13 @@ use std::cell::RefCell;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
-use tabmq::log::io::{IoOp, IoResult};
-use tabmq::log::{LogConfig, LogOpening, PartitionLog};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::storage::memory::MemoryStorage;
-use tabmq::storage::{Inventory, SyncStorage, open_logs};
-use tabmq::time::Instant;
-use tabmq::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_log::io::{IoOp, IoResult};
+use tabmq_log::{LogConfig, LogOpening, PartitionLog};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_storage::memory::MemoryStorage;
+use tabmq_storage::{Inventory, SyncStorage, open_logs};
 
 #[derive(Default)]
 struct Counting {

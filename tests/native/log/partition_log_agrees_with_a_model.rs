@@ -6,16 +6,16 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;
-use tabmq::log::io::{IoError, IoOp, IoResult};
-use tabmq::log::{
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq_log::io::{IoError, IoOp, IoResult};
+use tabmq_log::{
     AppendError, IoOutcome, LogConfig, LogOpening, PartitionLog, ReadOutcome, TimestampLookup,
     stored_batches,
 };
-use tabmq::protocol::batch::{self, BatchHeader};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use tabmq::sim::storage::FaultyStorage;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::batch::{self, BatchHeader};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
+use tabmq_sim::storage::FaultyStorage;
 
 /// A producer's epoch, and its batches: first sequence, base offset, count.
 type ProducerInModel = (i16, Vec<(i32, Offset, i32)>);

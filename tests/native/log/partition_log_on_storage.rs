@@ -4,17 +4,17 @@
 use std::collections::BTreeSet;
 
 use bytes::{Bytes, BytesMut};
-use tabmq::log::io::{Chunk, Claim, IoOp, IoResult};
-use tabmq::log::{
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq_log::io::{Chunk, Claim, IoOp, IoResult};
+use tabmq_log::{
     AppendError, CompactionRules, CutReason, Damaged, LogConfig, PartitionLog, ReadOutcome,
     RecoveryReport, unsealed,
 };
-use tabmq::protocol::batch::{self, BatchError};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::rng::Rng;
-use tabmq::sim::storage::FaultyStorage;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::batch::{self, BatchError};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_sim::storage::FaultyStorage;
 
 const ID: LogId = LogId::METADATA;
 const NOW: Instant = Instant(1_000_000);
@@ -364,7 +364,7 @@ fn after_a_failed_write_unacknowledged_records_are_dropped_and_appends_refused_u
     let config = LogConfig::default();
     let mut storage = filled(&config);
     let (mut log, _) = open(&mut storage, &config);
-    storage.fail_writes(Some(tabmq::log::io::IoError::QuotaExceeded));
+    storage.fail_writes(Some(tabmq_log::io::IoError::QuotaExceeded));
     log.append_as_leader(&batch_of(1), LeaderEpoch(9), NOW)
         .expect("memory takes it");
     assert_eq!(

@@ -2,9 +2,9 @@
 //! codec.
 
 use bytes::Bytes;
-use tabmq::protocol::batch::validate_batch;
-use tabmq::protocol::records::{check_records, decode_records, recompress};
-use tabmq::types::Compression;
+use tabmq_base::types::Compression;
+use tabmq_protocol::batch::validate_batch;
+use tabmq_protocol::records::{check_records, decode_records, recompress};
 
 const T: i64 = 1_700_000_000_000;
 

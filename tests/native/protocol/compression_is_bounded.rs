@@ -6,10 +6,10 @@ use std::io::Write;
 use bytes::Bytes;
 use proptest::collection::vec;
 use proptest::prelude::*;
-use tabmq::protocol::batch::BatchError;
-use tabmq::protocol::compression::{DECOMPRESSED_BYTES_MAX, compress, decompress};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, check_records, decode_records};
-use tabmq::types::Compression;
+use tabmq_base::types::Compression;
+use tabmq_protocol::batch::BatchError;
+use tabmq_protocol::compression::{DECOMPRESSED_BYTES_MAX, compress, decompress};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, check_records, decode_records};
 
 const CODECS: [Compression; 4] = [
     Compression::Gzip,

@@ -1,9 +1,9 @@
 //! Frames from kafkajs are decoded correctly, and encoded again to the same bytes.
 
 use bytes::Bytes;
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::TopicName;
-use tabmq::protocol::{Request, RequestFrame, StrBytes, decode_request, encode_request};
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::TopicName;
+use tabmq_protocol::{Request, RequestFrame, StrBytes, decode_request, encode_request};
 
 fn hex(text: &str) -> Bytes {
     (0..text.len() / 2)
@@ -114,7 +114,7 @@ fn the_fields_of_a_fetch_are_decoded() {
 
 #[test]
 fn our_consumer_reads_the_subscription_of_a_kafkajs_member() {
-    use tabmq::protocol::consumer_protocol::{decode_assignment, decode_subscription};
+    use tabmq_protocol::consumer_protocol::{decode_assignment, decode_subscription};
     let Request::JoinGroup(join) = decoded("join-group-5").body else {
         panic!()
     };

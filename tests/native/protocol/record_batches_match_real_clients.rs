@@ -2,11 +2,11 @@
 //! bytes.
 
 use bytes::Bytes;
-use tabmq::client::murmur2;
-use tabmq::protocol::batch::{BatchError, BatchHeader, batches, validate_batch};
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
-use tabmq::protocol::{Request, decode_request};
-use tabmq::types::{Compression, LeaderEpoch, ProducerEpoch, ProducerId};
+use tabmq_base::types::{Compression, LeaderEpoch, ProducerEpoch, ProducerId};
+use tabmq_client::murmur2;
+use tabmq_protocol::batch::{BatchError, BatchHeader, batches, validate_batch};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
+use tabmq_protocol::{Request, decode_request};
 
 const T: i64 = 1_700_000_000_000;
 

@@ -4,12 +4,12 @@ use bytes::Bytes;
 use proptest::collection::vec;
 use proptest::option::of;
 use proptest::prelude::*;
-use tabmq::protocol::batch::{
+use tabmq_base::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::batch::{
     BATCH_HEADER_BYTES, batches, set_base_offset, set_leader_epoch, set_log_append_time,
     validate_batch,
 };
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
-use tabmq::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
 
 fn some_bytes() -> impl Strategy<Value = Option<Bytes>> {
     of(vec(any::<u8>(), 0..200).prop_map(Bytes::from))

@@ -6,8 +6,8 @@ use super::seeds;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use tabmq::mutation::{Mutation, switch_on};
-use tabmq::sim::{Plan, run};
+use tabmq_base::mutation::{Mutation, switch_on};
+use tabmq_sim::{Plan, run};
 
 /// Bugs that only a late seed finds. That seed is tried first, to save time; `--nocapture` prints
 /// those that find them.

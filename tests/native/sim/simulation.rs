@@ -10,7 +10,7 @@ use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use tabmq::sim::{Failure, Plan, run, run_seed};
+use tabmq_sim::{Failure, Plan, run, run_seed};
 
 /// The fixed seeds that CI has no time for.
 const LATER: RangeInclusive<u64> = 61..=300;

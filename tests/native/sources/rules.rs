@@ -70,7 +70,7 @@ fn code() -> Vec<(String, String, String)> {
             ["tests", "tests.rs", "harness.rs", "bench.rs"].contains(&part.to_str().unwrap())
         });
         // Programs in `bin` may use clocks and threads.
-        if layer == "lib" || layer == "bin" || is_test {
+        if layer == "lib" || relative.starts_with("sim/cli") || is_test {
             continue;
         }
         let text = std::fs::read_to_string(&file).unwrap();

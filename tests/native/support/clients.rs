@@ -1,7 +1,7 @@
 //! Options for the clients in tests: the brokers' addresses and timeouts.
 
-use tabmq::client::{ClientOptions, Partitioner, ProducerOptions};
-use tabmq::time::Duration;
+use tabmq_base::time::Duration;
+use tabmq_client::{ClientOptions, Partitioner, ProducerOptions};
 
 pub fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)

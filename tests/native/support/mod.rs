@@ -7,17 +7,15 @@ pub mod clients;
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use tabmq::broker::Broker;
-use tabmq::config::{BrokerConfig, Profile};
-use tabmq::protocol::frame::FrameReader;
-use tabmq::protocol::messages::*;
-use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use tabmq::protocol::{
-    ApiKey, Request, Response, StrBytes, batch, decode_response, encode_request,
-};
-use tabmq::sim::{Latencies, ToClient, World};
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{BrokerId, TopicName};
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_broker::Broker;
+use tabmq_protocol::frame::FrameReader;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
+use tabmq_protocol::{ApiKey, Request, Response, StrBytes, batch, decode_response, encode_request};
+use tabmq_sim::{Latencies, ToClient, World};
 
 pub const START: Instant = Instant(1_800_000_000_000);
 
@@ -174,7 +172,7 @@ impl Bench {
         replication: i16,
     ) {
         let topic = create_topics_request::CreatableTopic::default()
-            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(
+            .with_name(tabmq_protocol::messages::TopicName(StrBytes::from_string(
                 name.to_owned(),
             )))
             .with_num_partitions(partitions)
@@ -213,7 +211,7 @@ impl Bench {
             .with_index(partition)
             .with_records(Some(builder.build()));
         let topic = produce_request::TopicProduceData::default()
-            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(
+            .with_name(tabmq_protocol::messages::TopicName(StrBytes::from_string(
                 topic.to_owned(),
             )))
             .with_partition_data(vec![data]);
@@ -241,7 +239,7 @@ impl Bench {
         let data =
             produce_request::PartitionProduceData::default().with_records(Some(builder.build()));
         let topic = produce_request::TopicProduceData::default()
-            .with_name(tabmq::protocol::messages::TopicName(StrBytes::from_string(
+            .with_name(tabmq_protocol::messages::TopicName(StrBytes::from_string(
                 topic.to_owned(),
             )))
             .with_partition_data(vec![data]);
@@ -261,7 +259,7 @@ impl Bench {
     /// The same from the partition's leader, also if its preferred leader takes over just now.
     pub fn fetch_from_leader(&mut self, topic: &str, partition: i32) -> Vec<Vec<u8>> {
         let mut data = self.fetch_as(self.leader(topic, partition), topic, partition, 0);
-        if data.error_code == tabmq::protocol::ErrorCode::NotLeaderOrFollower.code() {
+        if data.error_code == tabmq_protocol::ErrorCode::NotLeaderOrFollower.code() {
             self.world.run_for(Duration::from_secs(1));
             data = self.fetch_as(self.leader(topic, partition), topic, partition, 0);
         }
@@ -327,7 +325,7 @@ impl Bench {
             .with_fetch_offset(offset)
             .with_partition_max_bytes(1 << 20);
         let topic = fetch_request::FetchTopic::default()
-            .with_topic(tabmq::protocol::messages::TopicName(StrBytes::from_string(
+            .with_topic(tabmq_protocol::messages::TopicName(StrBytes::from_string(
                 topic.to_owned(),
             )))
             .with_partitions(vec![asked]);

@@ -26,7 +26,7 @@ mod native {
     use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
     use std::time::{Duration, Instant};
 
-    use tabmq::queue_sim::simulation as queues;
+    use tabmq_queue_sim::simulation as queues;
     use tabmq_sim::{Failure, FullPlan, shrink_full};
 
     /// The result of one seed, of either simulator.
@@ -216,7 +216,7 @@ mod native {
             .to_string()
         });
 
-        let tabmq::sim::Outcome {
+        let tabmq_sim::Outcome {
             events,
             digest,
             duration,
