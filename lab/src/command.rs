@@ -22,7 +22,7 @@ pub const PARTITIONS_MAX: i32 = 12;
 
 pub type Broker = Whole<1, BROKERS_MAX>;
 pub type Time = Whole<0, TIME_MAX>;
-pub type Pace = Whole<5, 60_000>;
+pub type Interval = Whole<5, 60_000>;
 pub type Count = Whole<0, 5000>;
 
 /// The feature that a command or a figure needs. A file is saved in the earliest version that can
@@ -137,7 +137,7 @@ commands! {
         Consumer(Rc<ConsumerSpec>),
         Send { client: Name, key: Option<Name>, kind: Content = "plain" },
         Seek { client: Name, offset: Option<Count>, time: Option<Time> },
-        Pace { client: Name, ms: Pace },
+        Interval { client: Name, ms: Interval },
         KeepSending { client: Name },
         LoseAck { client: Name },
         CrashClient { client: Name },
@@ -228,7 +228,7 @@ impl Command {
         match self {
             Send { client, .. }
             | Seek { client, .. }
-            | Pace { client, .. }
+            | Interval { client, .. }
             | KeepSending { client }
             | LoseAck { client }
             | CrashClient { client }
@@ -291,7 +291,7 @@ spec! {
     pub struct ProducerSpec {
         pub client: Name,
         pub topic: Name,
-        pub every_ms: Pace = 500,
+        pub every_ms: Interval = 500,
         pub count: Option<Count>,
         pub acks: Acks = "all",
         pub idempotent: Option<bool>,
@@ -313,7 +313,7 @@ spec! {
         pub topic: Name,
         pub group: Name,
         pub protocol: Protocol = "classic",
-        pub work_ms: Pace = 20,
+        pub work_ms: Interval = 20,
         pub batch: Whole<1, 500> = 5,
         pub commit: Commit = "after",
         pub from_beginning: bool = true,

@@ -20,7 +20,7 @@ use crate::ledger::{Entry, Ledger, Partition, Progress, SendOutcome, Slot};
 use crate::recorder::Recorder;
 
 /// Updates the ledger from the replicas of a broker that has handled an input.
-pub fn look_at(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut Recorder) {
+pub fn update_ledger(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut Recorder) {
     let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
         return;
     };

@@ -7,7 +7,7 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::rng::Rng;
 use tabmq_base::types::{BrokerId, LogId};
 use tabmq_sim::invariants::{Checker, Violation};
-use tabmq_sim::{Tapped, World};
+use tabmq_sim::{TapEvent, World};
 
 use crate::fact::{FactKind, Node};
 use crate::ledger::Ledger;
@@ -53,10 +53,10 @@ impl ObservedWorld {
 
         // Record in causal order: a broker's input, then the changes to its logs, and then the
         // frames that it sent.
-        let is_input = |report: &Tapped| {
+        let is_input = |report: &TapEvent| {
             matches!(
                 report,
-                Tapped::Arrived(_) | Tapped::Woke(_) | Tapped::Resumed(_)
+                TapEvent::Arrived(_) | TapEvent::Woke(_) | TapEvent::Resumed(_)
             )
         };
         if let Some(input) = reports.next_if(is_input) {
@@ -64,12 +64,12 @@ impl ObservedWorld {
         }
 
         while let Some(id) = self.world.next_touched() {
-            logs::look_at(&self.world, id, &mut self.ledger, &mut self.recorder);
+            logs::update_ledger(&self.world, id, &mut self.ledger, &mut self.recorder);
             self.check_invariants(id);
         }
 
         for report in reports {
-            if let Tapped::Event(
+            if let TapEvent::Event(
                 id,
                 ClusterEvent::LogCompacting {
                     topic, partition, ..
@@ -92,7 +92,7 @@ impl ObservedWorld {
     }
 
     fn check_invariants(&mut self, id: BrokerId) {
-        if let Err(Violation { invariant, what }) = self.checker.look_at(&self.world, id)
+        if let Err(Violation { invariant, what }) = self.checker.check_broker(&self.world, id)
             && self.reported.insert(invariant)
         {
             self.ledger.count("violations", invariant);

@@ -8,7 +8,7 @@ use tabmq_base::types::{BrokerId, TopicPartition};
 use tabmq_effects::Lane;
 use tabmq_log::io::IoOp;
 use tabmq_protocol::{ApiKey, decode_request, decode_response};
-use tabmq_sim::{ClientConn, Tapped, Ticket, Wire, World};
+use tabmq_sim::{ClientConn, InFlightId, TapEvent, Wire, World};
 
 use crate::command::Name;
 use crate::fact::{Fact, FactId, FactKind, Frame, FramePurpose, Node, RecordId, run_time};
@@ -37,8 +37,8 @@ pub struct Recorder {
     pub arrived: Option<Rc<Fact>>,
     owners: BTreeMap<ClientConn, Name>,
     wires: BTreeMap<Wire, Exchange>,
-    frames: BTreeMap<Ticket, Rc<Fact>>,
-    operations: BTreeMap<Ticket, Operation>,
+    frames: BTreeMap<InFlightId, Rc<Fact>>,
+    operations: BTreeMap<InFlightId, Operation>,
 }
 
 /// The input of the current turn.
@@ -101,9 +101,9 @@ impl Recorder {
     }
 
     /// Records a report of the world. Returns the new fact if the report is a frame or an event.
-    pub fn hear(&mut self, world: &World, report: Tapped) -> Option<Rc<Fact>> {
+    pub fn hear(&mut self, world: &World, report: TapEvent) -> Option<Rc<Fact>> {
         match report {
-            Tapped::Sent {
+            TapEvent::Sent {
                 wire,
                 is_request,
                 bytes,
@@ -119,10 +119,10 @@ impl Recorder {
                     self.record_response(wire, bytes, at)?
                 };
                 self.frames
-                    .extend(arrives.map(|(ticket, _)| (ticket, fact.clone())));
+                    .extend(arrives.map(|(in_flight, _)| (in_flight, fact.clone())));
                 return Some(fact);
             }
-            Tapped::Event(broker, event) => {
+            TapEvent::Event(broker, event) => {
                 return Some(self.note(
                     Node::Broker(broker),
                     Vec::new(),
@@ -132,10 +132,10 @@ impl Recorder {
                     },
                 ));
             }
-            Tapped::Submitted(ticket, broker, op) => {
+            TapEvent::Submitted(in_flight, broker, op) => {
                 let cause = self.current_cause();
                 self.operations.insert(
-                    ticket,
+                    in_flight,
                     Operation {
                         broker,
                         op,
@@ -144,23 +144,23 @@ impl Recorder {
                     },
                 );
             }
-            Tapped::Arrived(ticket) => {
-                self.arrived = self.frames.remove(&ticket);
+            TapEvent::Arrived(in_flight) => {
+                self.arrived = self.frames.remove(&in_flight);
                 let stored = self
                     .operations
-                    .remove(&ticket)
+                    .remove(&in_flight)
                     .map(|operation| self.record_stored(world, operation));
                 self.cause = stored
                     .or(self.arrived.clone())
                     .map_or(Cause::Unknown, |fact| Cause::Fact(fact.id));
             }
-            Tapped::Dropped(ticket) => {
-                self.operations.remove(&ticket);
-                let frame = self.frames.remove(&ticket)?;
+            TapEvent::Dropped(in_flight) => {
+                self.operations.remove(&in_flight);
+                let frame = self.frames.remove(&in_flight)?;
                 self.dropped(&frame);
             }
-            Tapped::Woke(broker) => self.cause = Cause::Timer(Node::Broker(broker)),
-            Tapped::Resumed(_) => self.cause = Cause::Unknown,
+            TapEvent::Woke(broker) => self.cause = Cause::Timer(Node::Broker(broker)),
+            TapEvent::Resumed(_) => self.cause = Cause::Unknown,
         }
         None
     }

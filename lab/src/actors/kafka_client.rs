@@ -6,7 +6,7 @@ use tabmq_base::time::Instant;
 use tabmq_base::types::BrokerId;
 use tabmq_client::{CallId, Client, ClientError, ClientInput, ClientOptions, FailureKind};
 use tabmq_protocol::error::wire_name;
-use tabmq_sim::{ClientNotification, ToClient, Wired};
+use tabmq_sim::{ClientNotification, ConnectedClient, ToClient};
 
 use crate::command::Name;
 use crate::fact::{FactKind, Node, RecordId, duration};
@@ -31,7 +31,7 @@ pub fn client_options(name: &Name, brokers: Vec<BrokerId>) -> ClientOptions {
 #[derive(Clone)]
 pub struct KafkaClient<C: Client> {
     pub name: Name,
-    wired: Wired<C>,
+    connected: ConnectedClient<C>,
     wake_at: Option<Instant>,
     calls: u64,
     notifications: VecDeque<ClientNotification<C::Reply, C::Event>>,
@@ -41,7 +41,7 @@ impl<C: Client> KafkaClient<C> {
     pub fn new(name: Name, client: C) -> Self {
         Self {
             name,
-            wired: Wired::new(client),
+            connected: ConnectedClient::new(client),
             wake_at: None,
             calls: 0,
             notifications: VecDeque::new(),
@@ -49,7 +49,7 @@ impl<C: Client> KafkaClient<C> {
     }
 
     pub fn client(&self) -> &C {
-        self.wired.machine()
+        self.connected.machine()
     }
 
     pub fn call(&mut self, lab: &mut ObservedWorld, call: C::Call) -> CallId {
@@ -60,7 +60,7 @@ impl<C: Client> KafkaClient<C> {
 
     /// Passes on what has arrived. Returns false if it is for another client.
     pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
-        self.wired
+        self.connected
             .input_for(what)
             .map(|input| self.give(lab, input))
             .is_some()
@@ -78,12 +78,12 @@ impl<C: Client> KafkaClient<C> {
     }
 
     pub fn hang_up(&mut self, lab: &mut ObservedWorld) {
-        self.wired.hang_up(&mut lab.world);
+        self.connected.hang_up(&mut lab.world);
     }
 
     fn give(&mut self, lab: &mut ObservedWorld, input: ClientInput<C::Call>) {
         lab.recorder.client = Some(self.name.clone());
-        self.wake_at = self.wired.give(&mut lab.world, input, |notifications| {
+        self.wake_at = self.connected.give(&mut lab.world, input, |notifications| {
             self.notifications.push_back(notifications)
         });
         lab.observe();

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use serde::Deserialize;
 
 use super::jms::spec::{ReceiverSpec, SenderSpec};
-use crate::command::{Count, Name, Pace};
+use crate::command::{Count, Interval, Name};
 use crate::fields::{Described, Field, choices, spec};
 use crate::input::Whole;
 use crate::service::Service;
@@ -67,7 +67,7 @@ spec! {
         /// `None` for the default exchange, which takes the name of a queue as the key.
         pub exchange: Option<Name>,
         pub keys: Vec<Name> = [],
-        pub every_ms: Pace = 500,
+        pub every_ms: Interval = 500,
         pub count: Option<Count>,
         pub confirms: bool = true,
         pub persistent: bool = true,
@@ -85,7 +85,7 @@ spec! {
         pub queue: Name,
         /// 0 for no limit.
         pub prefetch: Count = 1,
-        pub work_ms: Pace = 300,
+        pub work_ms: Interval = 300,
         pub auto_ack: bool = false,
         pub fails_on: Vec<Number> = [],
         /// How long a message keeps failing after its first attempt has ended; `None` for ever.

@@ -25,7 +25,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_controller::ANONYMOUS;
-use tabmq_effects::{Asker, Lane, PeerError, PeerRequest, PeerResult, Reply, RequestId};
+use tabmq_effects::{Lane, PeerError, PeerRequest, PeerRequester, PeerResult, Reply, RequestId};
 use tabmq_protocol::any::{AnyFrame, describe_unserved_version, encode_for_client};
 use tabmq_protocol::frame::{FrameError, FrameReader};
 use tabmq_protocol::{
@@ -196,8 +196,8 @@ struct InFlight {
 /// True for the requests that brokers repeat while nothing happens: heartbeats and fetches.
 pub(super) fn is_poll(id: RequestId) -> bool {
     matches!(
-        id.asker,
-        Asker::Quorum | Asker::Followers | Asker::Lifecycle
+        id.requester,
+        PeerRequester::Quorum | PeerRequester::Followers | PeerRequester::Lifecycle
     )
 }
 

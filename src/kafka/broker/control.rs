@@ -10,7 +10,7 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Instant, Skewed};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
-use tabmq_controller::{Controller, Decision, MetadataRecord, Moment};
+use tabmq_controller::{Controller, ControllerRequestContext, Decision, MetadataRecord};
 use tabmq_effects::{Reply, ReplyToken, Turn};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
@@ -185,7 +185,7 @@ impl Broker {
         }
 
         let client_id = client.map(|client| client.client_id);
-        let moment = Moment {
+        let moment = ControllerRequestContext {
             now,
             log_end: self.quorum.log_end_offset(),
             version,

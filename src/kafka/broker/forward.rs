@@ -10,7 +10,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_controller::ANONYMOUS;
-use tabmq_effects::{Asker, Lane, PeerResult, Reply, RequestId, Turn};
+use tabmq_effects::{Lane, PeerRequester, PeerResult, Reply, RequestId, Turn};
 use tabmq_protocol::any::AnyRequest;
 use tabmq_protocol::compact::{Reader, Writer};
 use tabmq_protocol::messages::{EnvelopeRequest, EnvelopeResponse};
@@ -98,7 +98,7 @@ impl Forwarder {
             let envelope = envelope(request);
             request.retry_at = None;
             let id = turn.fx.request(
-                Asker::Forwarder,
+                PeerRequester::Forwarder,
                 controller,
                 Lane::Forward,
                 envelope.into(),

@@ -80,7 +80,7 @@ use tabmq_base::types::{BrokerId, Offset, TopicName};
 use tabmq_controller::{Changes, Controller, MetadataImage};
 use tabmq_coordinator::{ClientInfo, GroupCoordinator, ShareCoordinator, TransactionCoordinator};
 use tabmq_effects::{
-    Asker, Effects, PeerError, PeerResult, Reply, ReplyToken, RequestId, StorageUser, Turn,
+    Effects, PeerError, PeerRequester, PeerResult, Reply, ReplyToken, RequestId, StorageUser, Turn,
 };
 use tabmq_log::Opened;
 use tabmq_log::io::{IoId, IoOp, IoResult};
@@ -860,21 +860,23 @@ impl Broker {
             now,
             fx: &mut self.fx,
         };
-        match id.asker {
-            Asker::Quorum => self.quorum.handle_response(turn, id, from, result),
-            Asker::Followers => {
+        match id.requester {
+            PeerRequester::Quorum => self.quorum.handle_response(turn, id, from, result),
+            PeerRequester::Followers => {
                 if let Ok(response) = &result {
                     self.metrics.replicated(response);
                 }
                 self.replicas.leader_answered(turn, id, from, result);
             }
-            Asker::Leaders => self.replicas.controller_answered(turn, id, &result),
-            Asker::Lifecycle => self.lifecycle.on_response(turn, &self.config, id, &result),
-            Asker::ProducerIds => self.producer_ids.on_response(turn, id, &result),
-            Asker::Forwarder => self.forwarder.on_response(turn, id, result),
-            Asker::Verifier => self.coordinator_answered(now, id, &result),
-            Asker::Markers => self.markers.answered(now, id, &result),
-            Asker::Shares => self.with_shares(now, |shares, cx| shares.answered(cx, id, result)),
+            PeerRequester::Leaders => self.replicas.controller_answered(turn, id, &result),
+            PeerRequester::Lifecycle => self.lifecycle.on_response(turn, &self.config, id, &result),
+            PeerRequester::ProducerIds => self.producer_ids.on_response(turn, id, &result),
+            PeerRequester::Forwarder => self.forwarder.on_response(turn, id, result),
+            PeerRequester::Verifier => self.coordinator_answered(now, id, &result),
+            PeerRequester::Markers => self.markers.answered(now, id, &result),
+            PeerRequester::Shares => {
+                self.with_shares(now, |shares, cx| shares.answered(cx, id, result))
+            }
         }
     }
 

@@ -16,7 +16,7 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerEpoch, BrokerId, Offset, Uuid};
-use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
+use tabmq_effects::{Lane, PeerRequester, PeerResult, RequestId, Turn};
 use tabmq_protocol::messages::broker_registration_request::{Feature, Listener};
 use tabmq_protocol::messages::{self, BrokerHeartbeatRequest, BrokerRegistrationRequest};
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
@@ -180,7 +180,7 @@ impl Lifecycle {
             None => {
                 let body = registration(config, self.incarnation, self.previous_epoch);
                 turn.fx.request(
-                    Asker::Lifecycle,
+                    PeerRequester::Lifecycle,
                     controller,
                     Lane::Control,
                     body.into(),
@@ -195,7 +195,7 @@ impl Lifecycle {
                     .with_want_fence(false)
                     .with_want_shut_down(self.want_shut_down);
                 turn.fx.request(
-                    Asker::Lifecycle,
+                    PeerRequester::Lifecycle,
                     controller,
                     Lane::Control,
                     body.into(),

@@ -3,7 +3,7 @@
 
 use tabmq_base::time::Instant;
 use tabmq_base::types::BrokerId;
-use tabmq_effects::{Asker, Lane, PeerResult, RequestId};
+use tabmq_effects::{Lane, PeerRequester, PeerResult, RequestId};
 use tabmq_protocol::{ControllerRequest, Response};
 
 use super::{Broker, RequestContext};
@@ -29,7 +29,7 @@ impl Broker {
             && let Some((question, timeout)) = self.control.controller.log_query(heartbeat)
         {
             let id = self.fx.request(
-                Asker::Lifecycle,
+                PeerRequester::Lifecycle,
                 broker,
                 Lane::Quorum,
                 question.into(),

@@ -10,7 +10,7 @@ use tabmq_base::types::{
 };
 use tabmq_controller::MetadataImage;
 use tabmq_coordinator::{MarkerOrder, TransactionCoordinator};
-use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
+use tabmq_effects::{Lane, PeerRequester, PeerResult, RequestId, Turn};
 use tabmq_protocol::messages::write_txn_markers_request::{
     WritableTxnMarker, WritableTxnMarkerTopic,
 };
@@ -153,9 +153,13 @@ impl Markers {
 
         for (leader, (sent, markers)) in requests {
             let body = WriteTxnMarkersRequest::default().with_markers(markers);
-            let id = turn
-                .fx
-                .request(Asker::Markers, leader, Lane::Markers, body.into(), timeout);
+            let id = turn.fx.request(
+                PeerRequester::Markers,
+                leader,
+                Lane::Markers,
+                body.into(),
+                timeout,
+            );
             self.in_flight.insert(id, sent);
         }
     }

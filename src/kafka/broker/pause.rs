@@ -62,7 +62,7 @@ impl Broker {
     /// Ends the suspension once the replayed metadata is current. The broker then serves the
     /// partitions that it still leads.
     pub(super) fn end_recheck(&mut self, now: Instant) {
-        if self.replicas.is_suspended() && !self.quorum.is_doubtful(self.replayed) {
+        if self.replicas.is_suspended() && !self.quorum.is_rechecking(self.replayed) {
             self.quorum.end_doubt();
             self.replicas.resume(&mut Turn {
                 now,

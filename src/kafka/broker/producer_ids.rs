@@ -7,7 +7,7 @@ use std::ops::Range;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerEpoch, BrokerId, ProducerId};
-use tabmq_effects::{Asker, Lane, PeerResult, ReplyToken, RequestId, Turn};
+use tabmq_effects::{Lane, PeerRequester, PeerResult, ReplyToken, RequestId, Turn};
 use tabmq_protocol::messages::{self, AllocateProducerIdsRequest, InitProducerIdResponse};
 use tabmq_protocol::{ErrorCode, Response};
 
@@ -88,7 +88,7 @@ impl ProducerIds {
             .request_timeout()
             .min(config.broker_session_timeout());
         self.in_flight = Some(turn.fx.request(
-            Asker::ProducerIds,
+            PeerRequester::ProducerIds,
             controller,
             Lane::Control,
             body.into(),

@@ -9,7 +9,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{Offset, ProducerEpoch, ProducerId, TopicName, TopicPartition};
 use tabmq_coordinator::{OpenTxn, partition_for};
-use tabmq_effects::{Asker, Call, Lane, PeerResult, RequestId, Turn};
+use tabmq_effects::{Call, Lane, PeerRequester, PeerResult, RequestId, Turn};
 use tabmq_protocol::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
@@ -141,9 +141,13 @@ impl Broker {
             .with_topics(topics);
         let body = AddPartitionsToTxnRequest::default().with_transactions(vec![transaction]);
         let timeout = self.config.request_timeout();
-        let id = self
-            .fx
-            .request(Asker::Verifier, broker, Lane::Verify, body.into(), timeout);
+        let id = self.fx.request(
+            PeerRequester::Verifier,
+            broker,
+            Lane::Verify,
+            body.into(),
+            timeout,
+        );
         self.verifier.in_flight.insert(id, waiting);
     }
 

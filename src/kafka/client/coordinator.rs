@@ -6,7 +6,7 @@ use tabmq_base::types::BrokerId;
 use tabmq_protocol::messages::{self, FindCoordinatorRequest};
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol, may_pass};
+use super::net::{Backoff, BackoffPolicy, Lane, Net, RETRY, Tag, TransactionProtocol, may_pass};
 use super::{ClientError, NetError, Resource};
 
 /// Up to this version FindCoordinator names a single key.
@@ -174,7 +174,7 @@ impl Coordinator {
             _ => {
                 self.find_at = Some(
                     self.backoff
-                        .failed(now, Pace::LOOKUP, self.salt)
+                        .failed(now, BackoffPolicy::LOOKUP, self.salt)
                         .max(now + FIRST_SHORT_PAUSE),
                 )
             }
@@ -193,7 +193,7 @@ impl Coordinator {
     /// Forgets the coordinator, because it did not answer, or said that it is not the coordinator.
     pub fn lost(&mut self, now: Instant) {
         self.broker = None;
-        self.find_at = Some(self.backoff.retry_at(now, Pace::LOOKUP, self.salt));
+        self.find_at = Some(self.backoff.retry_at(now, BackoffPolicy::LOOKUP, self.salt));
     }
 
     /// When `find` is due.

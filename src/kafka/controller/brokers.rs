@@ -14,7 +14,7 @@ use tabmq_protocol::{ErrorCode, StrBytes};
 use super::partitions::Departure;
 use super::record::MetadataRecord;
 use super::session::Session;
-use super::{Controller, Decision, Moment};
+use super::{Controller, ControllerRequestContext, Decision};
 
 impl Controller {
     /// Registers a new incarnation of a broker, fenced. An incarnation that is registered already
@@ -260,20 +260,28 @@ impl Controller {
     }
 }
 
-impl Serve<BrokerRegistrationRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: BrokerRegistrationRequest, moment: Moment) -> Decision {
-        self.register_broker(moment.now, &request, moment.log_end)
+impl Serve<BrokerRegistrationRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: BrokerRegistrationRequest,
+        context: ControllerRequestContext,
+    ) -> Decision {
+        self.register_broker(context.now, &request, context.log_end)
     }
 }
 
-impl Serve<BrokerHeartbeatRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: BrokerHeartbeatRequest, moment: Moment) -> Decision {
-        self.heartbeat(moment.now, &request)
+impl Serve<BrokerHeartbeatRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: BrokerHeartbeatRequest,
+        context: ControllerRequestContext,
+    ) -> Decision {
+        self.heartbeat(context.now, &request)
     }
 }
 
-impl Serve<UnregisterBrokerRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: UnregisterBrokerRequest, _: Moment) -> Decision {
+impl Serve<UnregisterBrokerRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(&mut self, request: UnregisterBrokerRequest, _: ControllerRequestContext) -> Decision {
         self.unregister_broker(&request)
     }
 }

@@ -27,7 +27,7 @@ use super::features::ELR_FEATURE;
 use super::image::configs_bytes;
 use super::limits::{self, Refusal};
 use super::record::{MetadataRecord, Resource};
-use super::{Controller, Decision, Moment};
+use super::{Controller, ControllerRequestContext, Decision};
 
 /// `AlterConfigOp.OpType`.
 const SET: i8 = 0;
@@ -409,14 +409,18 @@ fn check_request(asked: &AlterConfigsResource) -> Result<(), Refusal> {
     }
 }
 
-impl Serve<AlterConfigsRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: AlterConfigsRequest, _: Moment) -> Decision {
+impl Serve<AlterConfigsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(&mut self, request: AlterConfigsRequest, _: ControllerRequestContext) -> Decision {
         self.alter_configs(&request)
     }
 }
 
-impl Serve<IncrementalAlterConfigsRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: IncrementalAlterConfigsRequest, _: Moment) -> Decision {
+impl Serve<IncrementalAlterConfigsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: IncrementalAlterConfigsRequest,
+        _: ControllerRequestContext,
+    ) -> Decision {
         self.incremental_alter_configs(&request)
     }
 }

@@ -14,7 +14,7 @@ use tabmq_protocol::{Refuse, Serve};
 use super::change::{Change, Election};
 use super::partition::PartitionState;
 use super::record::MetadataRecord;
-use super::{Controller, Decision, Moment};
+use super::{Controller, ControllerRequestContext, Decision};
 
 // The values of the request's `election_type`.
 const PREFERRED: i8 = 0;
@@ -180,8 +180,8 @@ fn error_message(error: ErrorCode) -> &'static str {
     }
 }
 
-impl Serve<ElectLeadersRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: ElectLeadersRequest, _: Moment) -> Decision {
+impl Serve<ElectLeadersRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(&mut self, request: ElectLeadersRequest, _: ControllerRequestContext) -> Decision {
         self.elect_leaders(&request)
     }
 }

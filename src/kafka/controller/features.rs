@@ -8,7 +8,7 @@ use tabmq_protocol::messages::{UpdateFeaturesRequest, UpdateFeaturesResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::record::MetadataRecord;
-use super::{Controller, Decision, Moment};
+use super::{Controller, ControllerRequestContext, Decision};
 
 /// Eligible leader replicas (KIP-966): 1 if they are enabled.
 pub const ELR_FEATURE: &str = "eligible.leader.replicas.version";
@@ -186,8 +186,8 @@ impl Controller {
     }
 }
 
-impl Serve<UpdateFeaturesRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: UpdateFeaturesRequest, _: Moment) -> Decision {
+impl Serve<UpdateFeaturesRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(&mut self, request: UpdateFeaturesRequest, _: ControllerRequestContext) -> Decision {
         self.update_features(&request)
     }
 }

@@ -68,7 +68,7 @@ pub struct Decision {
 
 /// The context of one request to the controller: its time, version and client, and the log's end.
 #[derive(Debug, Clone)]
-pub struct Moment {
+pub struct ControllerRequestContext {
     /// The time at which the request arrived.
     pub now: Instant,
     /// The end of the metadata log: the offset of the next record.

@@ -10,7 +10,7 @@
 use tabmq_base::time::{Duration, Instant};
 use tabmq_protocol::ErrorCode;
 
-use super::{Controller, Moment, QuotaEntity};
+use super::{Controller, ControllerRequestContext, QuotaEntity};
 
 const MUTATIONS: &str = "controller_mutation_rate";
 
@@ -66,7 +66,12 @@ impl Allowance {
 impl Controller {
     /// The quota of the client that sent a request. `strict_since` is the API's first version with
     /// the error THROTTLING_QUOTA_EXCEEDED.
-    pub(super) fn allowance(&self, user: &str, asked: &Moment, strict_since: i16) -> Allowance {
+    pub(super) fn allowance(
+        &self,
+        user: &str,
+        asked: &ControllerRequestContext,
+        strict_since: i16,
+    ) -> Allowance {
         let client_id = asked.client_id.as_deref();
         let bucket =
             client_id.and_then(|client_id| self.image.quota_of_user(user, client_id, MUTATIONS));

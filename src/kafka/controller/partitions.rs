@@ -15,7 +15,7 @@ use super::change::{Change, Rules};
 use super::features::ELR_FEATURE;
 use super::partition::PartitionState;
 use super::record::{MetadataRecord, Resource};
-use super::{Controller, Decision, Moment};
+use super::{Controller, ControllerRequestContext, Decision};
 
 /// How a broker came to leave its partitions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -273,8 +273,8 @@ impl Controller {
     }
 }
 
-impl Serve<AlterPartitionRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: AlterPartitionRequest, _: Moment) -> Decision {
+impl Serve<AlterPartitionRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(&mut self, request: AlterPartitionRequest, _: ControllerRequestContext) -> Decision {
         self.alter_partition(&request)
     }
 }

@@ -5,7 +5,7 @@ use tabmq_protocol::Serve;
 use tabmq_protocol::messages::{self, AllocateProducerIdsRequest, AllocateProducerIdsResponse};
 
 use super::record::MetadataRecord;
-use super::{Controller, Decision, Moment};
+use super::{Controller, ControllerRequestContext, Decision};
 
 /// The number of producer ids in a block.
 const BLOCK: i32 = 1000;
@@ -39,8 +39,12 @@ impl Controller {
     }
 }
 
-impl Serve<AllocateProducerIdsRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: AllocateProducerIdsRequest, _: Moment) -> Decision {
+impl Serve<AllocateProducerIdsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: AllocateProducerIdsRequest,
+        _: ControllerRequestContext,
+    ) -> Decision {
         self.allocate_producer_ids(&request)
     }
 }

@@ -10,7 +10,7 @@ use tabmq_protocol::{ErrorCode, Serve, StrBytes};
 
 use super::limits::Refusal;
 use super::record::MetadataRecord;
-use super::{Controller, Decision, MetadataImage, Moment};
+use super::{Controller, ControllerRequestContext, Decision, MetadataImage};
 
 /// The clients that a quota applies to: a name for each type (`user`, `client-id` or `ip`). `None`
 /// as the name means the default, for all clients without a quota for their own name.
@@ -250,8 +250,12 @@ fn entity_of(asked: &EntryData) -> Result<QuotaEntity, Refusal> {
     Ok(QuotaEntity::new(parts))
 }
 
-impl Serve<AlterClientQuotasRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: AlterClientQuotasRequest, _: Moment) -> Decision {
+impl Serve<AlterClientQuotasRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: AlterClientQuotasRequest,
+        _: ControllerRequestContext,
+    ) -> Decision {
         self.alter_client_quotas(&request)
     }
 }

@@ -26,7 +26,7 @@ use super::change::Change;
 use super::limits::Refusal;
 use super::partition::PartitionState;
 use super::record::MetadataRecord;
-use super::{Controller, Decision, Moment};
+use super::{Controller, ControllerRequestContext, Decision};
 
 impl Controller {
     /// Starts, changes or cancels reassignments. Each partition succeeds or fails by itself.
@@ -224,14 +224,22 @@ fn ongoing_of(index: PartitionIndex, state: &PartitionState) -> OngoingPartition
         .with_removing_replicas(ids(&state.removing))
 }
 
-impl Serve<AlterPartitionReassignmentsRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: AlterPartitionReassignmentsRequest, _: Moment) -> Decision {
+impl Serve<AlterPartitionReassignmentsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: AlterPartitionReassignmentsRequest,
+        _: ControllerRequestContext,
+    ) -> Decision {
         self.alter_partition_reassignments(&request)
     }
 }
 
-impl Serve<ListPartitionReassignmentsRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: ListPartitionReassignmentsRequest, _: Moment) -> Decision {
+impl Serve<ListPartitionReassignmentsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: ListPartitionReassignmentsRequest,
+        _: ControllerRequestContext,
+    ) -> Decision {
         self.list_partition_reassignments(&request)
     }
 }

@@ -27,7 +27,7 @@ use super::mutations::Allowance;
 use super::partition::PartitionState;
 use super::placement::place;
 use super::record::{MetadataRecord, Resource};
-use super::{ANONYMOUS, Controller, Decision, Moment};
+use super::{ANONYMOUS, Controller, ControllerRequestContext, Decision};
 
 /// The first versions with the error THROTTLING_QUOTA_EXCEEDED.
 const CREATE_TOPICS_STRICT: i16 = 6;
@@ -661,7 +661,7 @@ impl Controller {
         &mut self,
         user: &str,
         request: ControllerRequest,
-        asked: Moment,
+        asked: ControllerRequestContext,
     ) -> Decision {
         let allowance = |strict_since| self.allowance(user, &asked, strict_since);
         match request {
@@ -679,20 +679,24 @@ impl Controller {
     }
 }
 
-impl Serve<CreateTopicsRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: CreateTopicsRequest, asked: Moment) -> Decision {
+impl Serve<CreateTopicsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(&mut self, request: CreateTopicsRequest, asked: ControllerRequestContext) -> Decision {
         self.serve_user(ANONYMOUS, ControllerRequest::CreateTopics(request), asked)
     }
 }
 
-impl Serve<DeleteTopicsRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: DeleteTopicsRequest, asked: Moment) -> Decision {
+impl Serve<DeleteTopicsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(&mut self, request: DeleteTopicsRequest, asked: ControllerRequestContext) -> Decision {
         self.serve_user(ANONYMOUS, ControllerRequest::DeleteTopics(request), asked)
     }
 }
 
-impl Serve<CreatePartitionsRequest, Moment, Decision> for Controller {
-    fn serve(&mut self, request: CreatePartitionsRequest, asked: Moment) -> Decision {
+impl Serve<CreatePartitionsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: CreatePartitionsRequest,
+        asked: ControllerRequestContext,
+    ) -> Decision {
         self.serve_user(
             ANONYMOUS,
             ControllerRequest::CreatePartitions(request),

@@ -20,13 +20,13 @@ pub struct ReplyToken(pub u64);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId {
     /// The part that sent the request and gets the response.
-    pub asker: Asker,
+    pub requester: PeerRequester,
     number: u64,
 }
 
 /// The parts that send requests to peers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Asker {
+pub enum PeerRequester {
     /// The quorum.
     Quorum,
     /// Followers, which fetch from their leaders.
@@ -174,10 +174,10 @@ pub enum Reply {
 }
 
 impl Effects {
-    /// Sends a request to a peer. `asker` gets the answer.
+    /// Sends a request to a peer. `requester` gets the answer.
     pub fn request(
         &mut self,
-        asker: Asker,
+        requester: PeerRequester,
         to: BrokerId,
         lane: Lane,
         body: Request,
@@ -185,7 +185,7 @@ impl Effects {
     ) -> RequestId {
         self.next_request += 1;
         let id = RequestId {
-            asker,
+            requester,
             number: self.next_request,
         };
         self.requests.push_back(PeerRequest {

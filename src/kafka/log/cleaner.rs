@@ -71,7 +71,7 @@ pub enum Reclaiming {
 
 /// How urgently a log needs compaction: Kafka's dirty ratio, and whether it is overdue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Dirt {
+pub struct DirtyRatio {
     /// The dirty share of the bytes that can be cleaned, in thousandths.
     pub permille: u32,
     /// True if a record has waited longer than `max.compaction.lag.ms`.
@@ -162,7 +162,7 @@ pub fn keep_tombstones(log: &mut PartitionLog) {
 
 impl PartitionLog {
     /// How dirty the log is; `None` if there is nothing to clean.
-    pub fn dirt(&self, now: Instant, high_watermark: Offset) -> Option<Dirt> {
+    pub fn dirty_ratio(&self, now: Instant, high_watermark: Offset) -> Option<DirtyRatio> {
         let rules = self.config.compaction?;
         let first_dirty = self.first_dirty();
         let end = self.cleanable_end(now, high_watermark, rules.min_lag);
@@ -190,7 +190,7 @@ impl PartitionLog {
             }
             _ => false,
         };
-        (dirty > 0).then(|| Dirt {
+        (dirty > 0).then(|| DirtyRatio {
             permille: (dirty * 1000 / (clean + dirty)) as u32,
             overdue,
         })

@@ -40,7 +40,9 @@ mod timestamps;
 mod transactions;
 mod truncation;
 
-pub use cleaner::{Cleaned, CleaningProgress, CompactionRules, Dirt, Reclaiming, keep_tombstones};
+pub use cleaner::{
+    Cleaned, CleaningProgress, CompactionRules, DirtyRatio, Reclaiming, keep_tombstones,
+};
 pub use config::LogConfig;
 pub use damaged_chunk::intact_batches;
 pub use epoch_cache::{EpochCache, EpochEntry};

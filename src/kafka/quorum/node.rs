@@ -8,7 +8,7 @@ use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
-use tabmq_effects::{Asker, Lane, Reply, ReplyToken, Turn};
+use tabmq_effects::{Lane, PeerRequester, Reply, ReplyToken, Turn};
 use tabmq_log::io::IoOp;
 use tabmq_log::{Opened, PartitionLog};
 use tabmq_protocol::control::Voter;
@@ -296,7 +296,9 @@ impl Node {
         let body = body.into();
         if self.state_is_stored() {
             let timeout = self.config.quorum_request_timeout();
-            let id = turn.fx.request(Asker::Quorum, to, lane, body, timeout);
+            let id = turn
+                .fx
+                .request(PeerRequester::Quorum, to, lane, body, timeout);
             self.outbox.sent.insert(id, (purpose, self.state.epoch));
         } else {
             self.outbox.held.push_back(Held::Request {

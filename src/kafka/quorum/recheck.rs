@@ -49,7 +49,7 @@ impl Quorum {
 
     /// True until the check is complete and this node has replayed everything that is committed.
     /// `replayed` is the next offset to replay.
-    pub fn is_doubtful(&self, replayed: Offset) -> bool {
+    pub fn is_rechecking(&self, replayed: Offset) -> bool {
         let node = &self.node;
         let committed = match &self.role {
             Role::Leader(_) => node.high_watermark,

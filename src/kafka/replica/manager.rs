@@ -290,7 +290,7 @@ impl ReplicaManager {
 
     // --- responses of peers, storage and time ---
 
-    /// Takes a leader's response to a fetch of this broker (`Asker::Followers`).
+    /// Takes a leader's response to a fetch of this broker (`PeerRequester::Followers`).
     pub fn leader_answered(
         &mut self,
         turn: &mut Turn<'_>,
@@ -304,7 +304,7 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// Takes the controller's decisions on ISR changes (`Asker::Leaders`).
+    /// Takes the controller's decisions on ISR changes (`PeerRequester::Leaders`).
     pub fn controller_answered(&mut self, turn: &mut Turn<'_>, id: RequestId, result: &PeerResult) {
         isr_checks::answered(&mut self.replicas, turn, id, result);
         self.finish(turn);
@@ -634,7 +634,9 @@ impl ReplicaManager {
 
     /// A fingerprint of each replica on this broker. It differs from the previous one if the
     /// replica has changed.
-    pub fn glances(&self) -> impl Iterator<Item = (LogId, &TopicPartition, ReplicaFingerprint)> {
+    pub fn fingerprints(
+        &self,
+    ) -> impl Iterator<Item = (LogId, &TopicPartition, ReplicaFingerprint)> {
         let partitions = self.replicas.partitions.values();
         partitions.map(|partition| {
             (

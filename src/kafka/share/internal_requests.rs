@@ -5,7 +5,7 @@ use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC, ShareStart};
 use tabmq_base::time::Dated;
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, PartitionIndex, TopicName};
 use tabmq_coordinator::{ShareKey, ShareState, StateBatch};
-use tabmq_effects::{Asker, Lane, PeerResult, ReplyToken, RequestId};
+use tabmq_effects::{Lane, PeerRequester, PeerResult, ReplyToken, RequestId};
 use tabmq_protocol::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequestGroup, DescribeShareGroupOffsetsRequestTopic,
 };
@@ -110,7 +110,7 @@ impl Shares {
         let id = cx
             .turn
             .fx
-            .request(Asker::Shares, to, lane, body.into(), timeout);
+            .request(PeerRequester::Shares, to, lane, body.into(), timeout);
         self.internal_requests.insert(id, purpose);
     }
 
@@ -266,7 +266,7 @@ impl Shares {
         );
     }
 
-    /// Takes the result of a request of `Asker::Shares`.
+    /// Takes the result of a request of `PeerRequester::Shares`.
     pub fn answered(&mut self, cx: &mut Context<'_>, id: RequestId, result: PeerResult) {
         let purpose = self.internal_requests.remove(&id);
         if let Some(

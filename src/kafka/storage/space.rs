@@ -32,7 +32,7 @@ pub enum Space {
 
 /// The step that is needed before a refused write can be tried again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Remedy {
+pub enum RetryStep {
     /// Refuse the operations that the new state no longer accepts.
     LeaveOut,
     /// Release this part of the reserve, and refuse the operations that the new state no longer
@@ -59,15 +59,15 @@ impl Space {
     }
 
     /// Moves to the next state, because the quota refused a write that this state accepts.
-    pub fn refused(&mut self) -> Remedy {
-        let (next, remedy) = match self {
-            Space::Open => (Space::Full, Remedy::LeaveOut),
-            Space::Full => (Space::HalfSpent, Remedy::Release(0)),
-            Space::HalfSpent => (Space::AllSpent, Remedy::Release(1)),
-            Space::AllSpent => (Space::AllSpent, Remedy::Nothing),
+    pub fn refused(&mut self) -> RetryStep {
+        let (next, step) = match self {
+            Space::Open => (Space::Full, RetryStep::LeaveOut),
+            Space::Full => (Space::HalfSpent, RetryStep::Release(0)),
+            Space::HalfSpent => (Space::AllSpent, RetryStep::Release(1)),
+            Space::AllSpent => (Space::AllSpent, RetryStep::Nothing),
         };
         *self = next;
-        remedy
+        step
     }
 }
 
@@ -104,19 +104,19 @@ mod tests {
         assert_eq!(taken(space), [true, true, true]);
         assert_eq!(
             (space.refused(), taken(space)),
-            (Remedy::LeaveOut, [false, true, true])
+            (RetryStep::LeaveOut, [false, true, true])
         );
         assert_eq!(
             (space.refused(), taken(space)),
-            (Remedy::Release(0), [false, true, true])
+            (RetryStep::Release(0), [false, true, true])
         );
         assert_eq!(
             (space.refused(), taken(space)),
-            (Remedy::Release(1), [false, false, true])
+            (RetryStep::Release(1), [false, false, true])
         );
         assert_eq!(
             (space.refused(), taken(space)),
-            (Remedy::Nothing, [false, false, true])
+            (RetryStep::Nothing, [false, false, true])
         );
     }
 }

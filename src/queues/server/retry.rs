@@ -2,7 +2,7 @@
 
 use tabmq_base::time::Instant;
 use tabmq_client::NetError;
-use tabmq_client::net::{Backoff, Net, Pace, Tag};
+use tabmq_client::net::{Backoff, BackoffPolicy, Net, Tag};
 use tabmq_protocol::Response;
 
 /// The response to a request to a broker, or the reason why there is none.
@@ -39,7 +39,9 @@ impl Retry {
 
     /// Begins a pause, and asks for metadata: most failures come from a leader that has changed.
     pub fn failed(&mut self, now: Instant, net: &mut Net) {
-        self.not_before = self.backoff.retry_at(now, Pace::LOOKUP, net.salt());
+        self.not_before = self
+            .backoff
+            .retry_at(now, BackoffPolicy::LOOKUP, net.salt());
         net.refresh(now);
     }
 

@@ -8,13 +8,13 @@ use std::rc::Rc;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::{CallId, Client, ClientError, ClientInput, Producer};
 
+use super::connected::{ClientNotification, ConnectedClient, connect_with_date};
 use super::event::ToClient;
-use super::wired::{ClientNotification, Wired, wire_with_date};
 use super::world::World;
 
 /// A client, with its results and events.
-pub struct Driven<C: Client> {
-    wired: Wired<C>,
+pub struct ClientDriver<C: Client> {
+    connected: ConnectedClient<C>,
     wake_at: Rc<Cell<Option<Instant>>>,
     next_call: u64,
     unanswered: BTreeSet<CallId>,
@@ -28,7 +28,7 @@ pub struct Driven<C: Client> {
     has_news: Rc<Cell<bool>>,
 }
 
-impl<C: Client> Driven<C> {
+impl<C: Client> ClientDriver<C> {
     /// Calls without a result yet.
     pub fn unanswered(&self) -> &BTreeSet<CallId> {
         &self.unanswered
@@ -36,13 +36,13 @@ impl<C: Client> Driven<C> {
 
     /// The client's state machine.
     pub fn machine(&self) -> &C {
-        self.wired.machine()
+        self.connected.machine()
     }
 
     fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
         self.turns += 1;
         let now = world.now();
-        let wake_at = self.wired.give(world, input, |notification| {
+        let wake_at = self.connected.give(world, input, |notification| {
             self.has_news.set(true);
             match notification {
                 ClientNotification::Reply(call, result) => {
@@ -67,13 +67,13 @@ trait AnyClient {
     fn hang_up(&mut self, world: &mut World);
 }
 
-impl<C: Client> AnyClient for Driven<C> {
+impl<C: Client> AnyClient for ClientDriver<C> {
     fn wake(&mut self, world: &mut World) {
         self.give(world, ClientInput::Tick);
     }
 
     fn take(&mut self, world: &mut World, what: &ToClient) -> bool {
-        let Some(input) = self.wired.input_for(what) else {
+        let Some(input) = self.connected.input_for(what) else {
             return false;
         };
         self.give(world, input);
@@ -81,40 +81,40 @@ impl<C: Client> AnyClient for Driven<C> {
     }
 
     fn hang_up(&mut self, world: &mut World) {
-        self.wired.hang_up(world);
+        self.connected.hang_up(world);
     }
 }
 
 /// A client that runs in `Clients`.
 pub struct Handle<C: Client> {
     id: usize,
-    driven: Rc<RefCell<Driven<C>>>,
+    driver: Rc<RefCell<ClientDriver<C>>>,
 }
 
 impl<C: Client> Handle<C> {
     /// Makes a call. Its result will be among the replies.
     pub fn call(&self, world: &mut World, call: C::Call) -> CallId {
-        let mut driven = self.driven.borrow_mut();
-        driven.next_call += 1;
-        let id = CallId(driven.next_call);
-        driven.unanswered.insert(id);
-        driven.give(world, ClientInput::Call(id, call));
+        let mut driver = self.driver.borrow_mut();
+        driver.next_call += 1;
+        let id = CallId(driver.next_call);
+        driver.unanswered.insert(id);
+        driver.give(world, ClientInput::Call(id, call));
         id
     }
 
     /// The client, for reading.
-    pub fn look(&self) -> Ref<'_, Driven<C>> {
-        self.driven.borrow()
+    pub fn look(&self) -> Ref<'_, ClientDriver<C>> {
+        self.driver.borrow()
     }
 
     /// Takes the events since the last call of this function.
     pub fn take_events(&self) -> Vec<(Instant, C::Event)> {
-        std::mem::take(&mut self.driven.borrow_mut().events)
+        std::mem::take(&mut self.driver.borrow_mut().events)
     }
 
     /// Takes the results since the last call of this function.
     pub fn take_replies(&self) -> Vec<(Instant, CallId, Result<C::Reply, ClientError>)> {
-        std::mem::take(&mut self.driven.borrow_mut().replies)
+        std::mem::take(&mut self.driver.borrow_mut().replies)
     }
 }
 
@@ -139,18 +139,18 @@ pub struct Clients {
 impl Clients {
     /// Starts a client.
     pub fn add<C: Client + 'static>(&mut self, machine: C) -> Handle<C> {
-        self.add_wired(Wired::new(machine))
+        self.add_connected(ConnectedClient::new(machine))
     }
 
     /// Starts a producer that follows the wall clock.
     pub(crate) fn add_producer(&mut self, producer: Producer) -> Handle<Producer> {
-        self.add_wired(wire_with_date(producer))
+        self.add_connected(connect_with_date(producer))
     }
 
-    fn add_wired<C: Client + 'static>(&mut self, wired: Wired<C>) -> Handle<C> {
+    fn add_connected<C: Client + 'static>(&mut self, connected: ConnectedClient<C>) -> Handle<C> {
         let wake_at = Rc::<Cell<Option<Instant>>>::default();
-        let driven = Rc::new(RefCell::new(Driven {
-            wired,
+        let driver = Rc::new(RefCell::new(ClientDriver {
+            connected,
             wake_at: wake_at.clone(),
             next_call: 0,
             unanswered: BTreeSet::new(),
@@ -163,12 +163,12 @@ impl Clients {
         self.last_id += 1;
         self.running.push(RunningClient {
             id: self.last_id,
-            client: driven.clone(),
+            client: driver.clone(),
             wake_at,
         });
         Handle {
             id: self.last_id,
-            driven,
+            driver,
         }
     }
 

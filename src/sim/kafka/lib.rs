@@ -10,7 +10,7 @@
 //! | `node`, `storage`, `wal_model` | One host, with its storage and write-ahead log |
 //! | `event`, `queue` | The scheduled events, and their queue |
 //! | `tap` | Reports of what the world does, for the Lab |
-//! | `wired`, `clients` | One client's connections, and a runner for many clients |
+//! | `connected`, `clients` | One client's connections, and a runner for many clients |
 //! | `workload` | What the clients do in a run |
 //! | `transfers`, `audit` | Transactional producers, and the consumer that verifies them |
 //! | `relay`, `workers` | A consume-transform-produce program, and a share group |
@@ -28,6 +28,7 @@
 mod audit;
 pub mod clients;
 mod computer;
+mod connected;
 mod contest;
 mod event;
 mod fault;
@@ -50,19 +51,18 @@ mod tests;
 mod transfers;
 mod wal_model;
 mod wall_clock;
-mod wired;
 mod workers;
 mod workload;
 mod world;
 
 pub use computer::ComputerFault;
+pub use connected::{ClientNotification, ConnectedClient, connect_with_date};
 pub use event::ToClient;
 pub use fault::{Fault, FaultKind};
 pub use host_bug::HostBug;
 pub use run::{FullPlan, Outcome, Plan, run, run_and_trace};
 pub use schedule::{Affected, Reached, Schedule, WithComputer};
 pub use shrink::{Failure, run_seed, shrink, shrink_full};
-pub use tap::{ClientConn, Tapped, Ticket, Wire};
+pub use tap::{ClientConn, InFlightId, TapEvent, Wire};
 pub use wall_clock::WallClock;
-pub use wired::{ClientNotification, Wired, wire_with_date};
 pub use world::{HasWallClock, Impairment, Latencies, World};

@@ -378,7 +378,7 @@ impl<'a> Run<'a> {
 
     fn check(&mut self) -> Result<(), Violation> {
         while let Some(id) = self.world.next_touched() {
-            self.checker.look_at(&self.world, id)?;
+            self.checker.check_broker(&self.world, id)?;
         }
 
         let stable_brokers = if self.schedule.has_disturbed {

@@ -350,7 +350,7 @@ impl Schedule {
             .filter_map(|id| world.broker(*id))
             .max_by_key(|broker| broker.replayed());
         let has_other_replicas = newest
-            .filter(|broker| broker.replayed() >= checker.metadata_told())
+            .filter(|broker| broker.replayed() >= checker.highest_replayed_offset())
             .is_some_and(|broker| {
                 broker.image().partitions().all(|(.., state)| {
                     let mut complete = state

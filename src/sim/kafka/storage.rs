@@ -25,7 +25,7 @@ use tabmq_log::Opened;
 use tabmq_log::io::{Chunk, Claim, IoError, IoOp, IoResult, Recovered, SegmentRow};
 use tabmq_quorum::{QUORUM_STATE_KEY, QuorumState};
 pub use tabmq_storage::memory::MemoryStorage;
-use tabmq_storage::space::{PARTS, Remedy, Space};
+use tabmq_storage::space::{PARTS, RetryStep, Space};
 use tabmq_storage::{Inventory, SyncStorage, open_logs_with};
 
 /// The reserve, in bytes: released in `space::PARTS` parts.
@@ -358,9 +358,9 @@ impl FaultyStorage {
                 break false;
             }
             match quota.space.refused() {
-                Remedy::LeaveOut => {}
-                Remedy::Release(_) => quota.released += 1,
-                Remedy::Nothing => break false,
+                RetryStep::LeaveOut => {}
+                RetryStep::Release(_) => quota.released += 1,
+                RetryStep::Nothing => break false,
             }
         };
         self.quota = Some(quota);

@@ -23,12 +23,12 @@ pub enum Wire {
 }
 
 /// Identifies a frame or a storage operation that is under way.
-pub type Ticket = u64;
+pub type InFlightId = u64;
 
 /// One report. `Sent`, `Submitted` and `Event` are results of the last `Arrived`, `Woke` or
 /// `Resumed`.
 #[derive(Debug, Clone)]
-pub enum Tapped {
+pub enum TapEvent {
     /// A client or a broker sent a frame.
     Sent {
         /// The connection.
@@ -38,14 +38,14 @@ pub enum Tapped {
         /// The frame, beginning with its length.
         bytes: Bytes,
         /// When it will arrive; `None` if the network loses it.
-        arrives: Option<(Ticket, Instant)>,
+        arrives: Option<(InFlightId, Instant)>,
     },
     /// A broker submitted a storage operation.
-    Submitted(Ticket, BrokerId, IoOp),
+    Submitted(InFlightId, BrokerId, IoOp),
     /// A frame arrived, a storage operation completed, or a connection opened or closed.
-    Arrived(Ticket),
+    Arrived(InFlightId),
     /// The receiver of a frame or the owner of a storage operation has ended.
-    Dropped(Ticket),
+    Dropped(InFlightId),
     /// A broker's timer was due.
     Woke(BrokerId),
     /// A broker got an input that was held back while it was paused.
@@ -56,10 +56,10 @@ pub enum Tapped {
 
 /// The reports that the watcher has not taken yet; `None` while nobody watches.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Tap(pub(super) Option<Vec<Tapped>>);
+pub(super) struct Tap(pub(super) Option<Vec<TapEvent>>);
 
 impl Tap {
-    pub(super) fn report(&mut self, report: impl FnOnce() -> Tapped) {
+    pub(super) fn report(&mut self, report: impl FnOnce() -> TapEvent) {
         if let Some(reports) = &mut self.0 {
             reports.push(report());
         }

@@ -511,7 +511,7 @@ impl Workload {
         }
 
         if let Some(membership) = &mut self.membership {
-            membership.act(world, checker.metadata_told(), &mut self.rng);
+            membership.act(world, checker.highest_replayed_offset(), &mut self.rng);
         }
         self.transfers.act(world, &mut self.clients);
 

@@ -11,27 +11,27 @@ use tabmq_client::{
 };
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::{Record, decode_records};
-use tabmq_sim::{ClientNotification, ToClient, Wired, World, wire_with_date};
+use tabmq_sim::{ClientNotification, ConnectedClient, ToClient, World, connect_with_date};
 
 /// A client, with the results of its calls.
 #[derive(Clone)]
 pub(crate) struct KafkaClient<C: Client> {
-    wired: Wired<C>,
+    connected: ConnectedClient<C>,
     pub(crate) wake_at: Option<Instant>,
     pub(crate) replies: VecDeque<(CallId, Result<C::Reply, ClientError>)>,
 }
 
 impl<C: Client> KafkaClient<C> {
-    fn new(wired: Wired<C>) -> Self {
+    fn new(connected: ConnectedClient<C>) -> Self {
         Self {
-            wired,
+            connected,
             wake_at: None,
             replies: VecDeque::new(),
         }
     }
 
     pub(crate) fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
-        self.wake_at = self.wired.give(world, input, |notification| {
+        self.wake_at = self.connected.give(world, input, |notification| {
             if let ClientNotification::Reply(call, result) = notification {
                 self.replies.push_back((call, result));
             }
@@ -40,7 +40,7 @@ impl<C: Client> KafkaClient<C> {
 
     /// Passes what has arrived to the client. Returns false if it is for another client.
     pub(crate) fn take(&mut self, world: &mut World, what: &ToClient) -> bool {
-        self.wired
+        self.connected
             .input_for(what)
             .map(|input| self.give(world, input))
             .is_some()
@@ -55,7 +55,7 @@ impl<C: Client> KafkaClient<C> {
 }
 
 pub(crate) fn admin(world: &World) -> KafkaClient<Admin> {
-    KafkaClient::new(Wired::new(Admin::new(
+    KafkaClient::new(ConnectedClient::new(Admin::new(
         options(world, "admin"),
         Duration::from_secs(10),
     )))
@@ -85,7 +85,7 @@ pub(crate) fn producer_with(
         }),
         create_topics: true,
     };
-    KafkaClient::new(wire_with_date(Producer::new(options, seed)))
+    KafkaClient::new(connect_with_date(Producer::new(options, seed)))
 }
 
 fn options(world: &World, name: &str) -> ClientOptions {

@@ -5,9 +5,9 @@ use std::convert::Infallible;
 use tabmq_base::time::{Duration, Instant, Skew, Skewed};
 use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
 use tabmq_queue_server::{Input, Output, Peer, Server, SocketId, State, UnderTest};
-use tabmq_sim::{ClientNotification, ToClient, Wired, World, wire_with_date};
+use tabmq_sim::{ClientNotification, ConnectedClient, ToClient, World, connect_with_date};
 
-/// Adapts a queue server to the `Client` trait, so that `Wired` can connect it with the brokers.
+/// Adapts a queue server to the `Client` trait, so that `ConnectedClient` can connect it with the brokers.
 /// One call carries all inputs of a turn, and each output that is not for a broker becomes an
 /// event.
 #[derive(Clone)]
@@ -98,7 +98,7 @@ fn from_broker(input: ClientInput<Turn>) -> Input {
 /// One running queue server, with the inputs for its next turn.
 #[derive(Clone)]
 pub(crate) struct Process {
-    wired: Wired<AsClient>,
+    connected: ConnectedClient<AsClient>,
     /// For the next turn.
     inputs: Vec<ServerInput>,
     wake_at: Option<Instant>,
@@ -109,12 +109,12 @@ pub(crate) struct Process {
 
 impl Process {
     pub(crate) fn new(server: Server) -> Self {
-        let wired = wire_with_date(AsClient {
+        let connected = connect_with_date(AsClient {
             server,
             declines: false,
         });
         Self {
-            wired,
+            connected,
             inputs: Vec::new(),
             wake_at: None,
             state: State::Loading,
@@ -124,7 +124,7 @@ impl Process {
     }
 
     pub(crate) fn server(&self) -> &Server {
-        &self.wired.machine().server
+        &self.connected.machine().server
     }
 
     pub(crate) fn push(&mut self, input: Input) {
@@ -142,7 +142,7 @@ impl Process {
     /// Keeps what has arrived from a broker for the next turn. Returns false if it is for another
     /// client.
     pub(crate) fn take(&mut self, what: &ToClient) -> bool {
-        self.wired
+        self.connected
             .input_for(what)
             .map(|input| self.push(from_broker(input)))
             .is_some()
@@ -174,7 +174,7 @@ impl Process {
                 declines: self.declines,
             },
         );
-        self.wake_at = self.wired.give(world, inputs, |notification| {
+        self.wake_at = self.connected.give(world, inputs, |notification| {
             if let ClientNotification::Event(output) = notification {
                 if let Output::State(state) = &output {
                     self.state = state.clone();
@@ -186,6 +186,6 @@ impl Process {
     }
 
     pub(crate) fn hang_up(&mut self, world: &mut World) {
-        self.wired.hang_up(world);
+        self.connected.hang_up(world);
     }
 }

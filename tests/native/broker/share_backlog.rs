@@ -12,7 +12,7 @@ use tabmq_client::*;
 use tabmq_log::io::IoOp;
 use tabmq_protocol::ApiKey;
 use tabmq_sim::clients::{Clients, Handle};
-use tabmq_sim::{Latencies, Tapped, World};
+use tabmq_sim::{Latencies, TapEvent, World};
 
 const BROKER: BrokerId = BrokerId(1);
 const TOPIC: &str = "tasks";
@@ -199,7 +199,7 @@ impl Run {
             .0;
         for report in world.take_reports() {
             match report {
-                Tapped::Submitted(
+                TapEvent::Submitted(
                     _,
                     _,
                     IoOp::Read {
@@ -212,7 +212,7 @@ impl Run {
                     cost.read_bytes += chunks.iter().map(|chunk| chunk.bytes.len()).sum::<usize>();
                     cost.reads += 1;
                 }
-                Tapped::Sent {
+                TapEvent::Sent {
                     is_request: true,
                     bytes,
                     ..

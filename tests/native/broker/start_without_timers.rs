@@ -7,7 +7,7 @@ use tabmq_broker::{Broker, HoldClients, use_test_profile};
 use tabmq_protocol::frame::FrameReader;
 use tabmq_protocol::messages::{self, *};
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
-use tabmq_sim::{ClientConn, Latencies, Tapped, ToClient, World};
+use tabmq_sim::{ClientConn, Latencies, TapEvent, ToClient, World};
 
 use crate::support::clients::ms;
 use crate::support::{Bench, START, configs};
@@ -64,7 +64,7 @@ fn fired_timers(world: &mut World) -> Vec<BrokerId> {
         .take_reports()
         .into_iter()
         .filter_map(|report| match report {
-            Tapped::Woke(id) => Some(id),
+            TapEvent::Woke(id) => Some(id),
             _ => None,
         });
     fired.collect()

@@ -488,7 +488,7 @@ fn run(tail_bytes: usize, ops: &[Op]) -> usize {
         world.settle();
     }
     world.high_watermark = world.log.durable_end_offset();
-    assert_eq!(world.log.dirt(world.now, world.high_watermark), None);
+    assert_eq!(world.log.dirty_ratio(world.now, world.high_watermark), None);
     world.check_content();
     world.check_size();
     world.cleanings

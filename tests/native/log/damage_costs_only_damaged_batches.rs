@@ -441,7 +441,7 @@ fn compaction_goes_on_after_a_damaged_segment_and_keeps_its_tombstones() {
         log.begin_cleaning(Instant(1000), Offset(high_watermark), 1 << 20);
         fetch(&mut log, &mut storage, &[]);
     }
-    assert_eq!(log.dirt(Instant(1000), Offset(60)), None);
+    assert_eq!(log.dirty_ratio(Instant(1000), Offset(60)), None);
     let first_from = |number| {
         Some(
             decode_records(&read(&log, &storage, number)?).unwrap()[0]

@@ -530,7 +530,7 @@ fn a_log_is_overdue_for_compaction_by_the_oldest_first_record_of_a_segment() {
     }
     settle(&mut log, &mut storage);
     let overdue = |after: u64| {
-        log.dirt(NOW + Duration::from_secs(after), Offset(3))
+        log.dirty_ratio(NOW + Duration::from_secs(after), Offset(3))
             .unwrap()
             .overdue
     };

@@ -69,7 +69,7 @@ fn code() -> Vec<(String, String, String)> {
         let is_test = relative.iter().any(|part| {
             ["tests", "tests.rs", "harness.rs", "bench.rs"].contains(&part.to_str().unwrap())
         });
-        // Programs in `bin` may use clocks and threads.
+        // The simulator's command may use clocks and threads.
         if layer == "lib" || relative.starts_with("sim/cli") || is_test {
             continue;
         }

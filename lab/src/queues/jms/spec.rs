@@ -9,7 +9,7 @@ use serde_json::Value;
 use tabmq_selector::Selector;
 
 use super::subscriptions;
-use crate::command::{Count, Name, Pace};
+use crate::command::{Count, Interval, Name};
 use crate::fields::{Described, Field, spec};
 use crate::input::{InputResult, Whole, require};
 use crate::queues::spec::{CrashPoint, Number, OnFailure, PublisherSpec, WorkerSpec};
@@ -44,7 +44,7 @@ spec! {
         pub grouped: bool = false,
         pub property: Option<Name>,
         pub values: Vec<PropertyValue> = [],
-        pub every_ms: Pace = 500,
+        pub every_ms: Interval = 500,
         pub count: Option<Count>,
         pub receipts: bool = true,
         pub persistent: bool = true,
@@ -107,7 +107,7 @@ spec! {
         pub selector: Option<SelectorText>,
         pub durable: bool = false,
         pub prefetch: Whole<1, 5000> = 1,
-        pub work_ms: Pace = 300,
+        pub work_ms: Interval = 300,
         pub auto_ack: bool = false,
         pub fails_on: Vec<Number> = [],
         pub crash_on: Option<Number>,

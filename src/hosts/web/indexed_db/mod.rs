@@ -43,7 +43,7 @@ use tabmq_log::Opened;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_storage::change::{Change, NONE};
 use tabmq_storage::database::{Commit, Database, Read};
-use tabmq_storage::space::{Remedy, Space};
+use tabmq_storage::space::{RetryStep, Space};
 use tabmq_storage::wal::{Due, ENTRIES, WriteAheadLog, with_entries_of};
 use tabmq_storage::{Inventory, Storage};
 
@@ -214,18 +214,18 @@ impl IndexedDb {
 
         attempts.was_recounted = false;
         let mut space = self.space.get();
-        let remedy = space.refused();
+        let step = space.refused();
         self.enter(space);
 
-        match (remedy, &self.reserve) {
-            (Remedy::Release(part), Some(reserve)) => reserve.release_part(part).await,
-            (Remedy::LeaveOut | Remedy::Release(_), _) => {}
-            (Remedy::Nothing, Some(reserve))
+        match (step, &self.reserve) {
+            (RetryStep::Release(part), Some(reserve)) => reserve.release_part(part).await,
+            (RetryStep::LeaveOut | RetryStep::Release(_), _) => {}
+            (RetryStep::Nothing, Some(reserve))
                 if attempts.releases < RELEASES_MAX && reserve.release_any_part().await =>
             {
                 attempts.releases += 1;
             }
-            (Remedy::Nothing, _) => {
+            (RetryStep::Nothing, _) => {
                 let reclaims = self.reclaim().await;
                 attempts.polls += usize::from(!reclaims);
                 if attempts.polls > POLLS_MAX {

@@ -233,7 +233,7 @@ impl Broker {
     /// The partitions that this broker leads, with their readers.
     fn led_logs(&self) -> Vec<Log> {
         let mut logs = SortedMap::new();
-        for (id, partition, _) in self.replicas.glances() {
+        for (id, partition, _) in self.replicas.fingerprints() {
             let Some((epoch, start, _)) = self.replicas.led(id) else {
                 continue;
             };

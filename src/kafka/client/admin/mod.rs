@@ -15,7 +15,7 @@ use tabmq_base::types::{BrokerId, TopicName};
 use tabmq_protocol::messages::FindCoordinatorRequest;
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag};
+use super::net::{Backoff, BackoffPolicy, Lane, Net, RETRY, Tag};
 use super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError,
     OutputQueue, Resource, not_before,
@@ -527,7 +527,10 @@ impl Admin {
         task.last_error = Some(error);
         task.coordinator = None;
         task.waiting.clear();
-        task.try_at = Some(task.backoff.retry_at(now, Pace::REQUEST, self.net.salt()));
+        task.try_at = Some(
+            task.backoff
+                .retry_at(now, BackoffPolicy::REQUEST, self.net.salt()),
+        );
         self.net.refresh(now);
         self.tasks.insert(id, task);
     }

@@ -14,7 +14,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
 use super::super::coordinator::{Coordinator, KeyType, Turn};
-use super::super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol};
+use super::super::net::{Backoff, BackoffPolicy, Lane, Net, RETRY, Tag, TransactionProtocol};
 use super::super::transactional::{Writer, error_of, failure_of, version_max};
 use super::super::{ClientError, NetError, wire_topic};
 use super::calls::Writes;
@@ -345,7 +345,7 @@ impl Identity {
                 }
             }
             (Some(ErrorCode::ConcurrentTransactions), _) => {
-                let at = self.backoff.failed(now, Pace::REQUEST, net.salt());
+                let at = self.backoff.failed(now, BackoffPolicy::REQUEST, net.salt());
                 self.send_at = if at > now + RETRY {
                     at
                 } else {
@@ -356,7 +356,9 @@ impl Identity {
                 self.transaction_timeout_ms /= 2
             }
             (Some(error), _) if error.is_retriable() => {
-                self.send_at = self.backoff.retry_at(now, Pace::REQUEST, net.salt());
+                self.send_at = self
+                    .backoff
+                    .retry_at(now, BackoffPolicy::REQUEST, net.salt());
                 self.coordinator_for_phase()?.lost(now);
             }
             (Some(_), _) => {

@@ -10,7 +10,7 @@ pub const RETRY: Duration = Duration::from_millis(50);
 
 /// How quickly pauses grow.
 #[derive(Debug, Clone, Copy)]
-pub struct Pace {
+pub struct BackoffPolicy {
     /// A pause is the sum of the earlier ones, divided by this.
     divisor: u32,
     /// The longest pause, without jitter.
@@ -19,7 +19,7 @@ pub struct Pace {
     gap: Duration,
 }
 
-impl Pace {
+impl BackoffPolicy {
     /// For connections to one address.
     pub const CONNECT: Self = Self {
         divisor: 2,
@@ -53,15 +53,15 @@ impl Backoff {
     /// Records a failure, and returns the end of its pause. The first failure has none, and
     /// failures during a pause do not count. Clients with different values of `salt` get pauses
     /// that differ by up to 20 % each way.
-    pub fn failed(&mut self, now: Instant, pace: Pace, salt: u64) -> Instant {
+    pub fn failed(&mut self, now: Instant, policy: BackoffPolicy, salt: u64) -> Instant {
         // All connections to a broker may fail in the same instant.
         if now < self.until || (now == self.until && self.waited == Some(Duration::ZERO)) {
             return self.until;
         }
 
-        let waited = self.waited.filter(|_| now.since(self.until) < pace.gap);
+        let waited = self.waited.filter(|_| now.since(self.until) < policy.gap);
         let pause = waited.map_or(Duration::ZERO, |waited| {
-            (waited / pace.divisor).clamp(RETRY, pace.max)
+            (waited / policy.divisor).clamp(RETRY, policy.max)
         });
         let percent = if pause > RETRY {
             80 + Rng::new(salt ^ now.0).below(41) as u32
@@ -75,8 +75,8 @@ impl Backoff {
     }
 
     /// Like `failed`, but each pause is at least `RETRY`.
-    pub fn retry_at(&mut self, now: Instant, pace: Pace, salt: u64) -> Instant {
-        self.failed(now, pace, salt).max(now + RETRY)
+    pub fn retry_at(&mut self, now: Instant, policy: BackoffPolicy, salt: u64) -> Instant {
+        self.failed(now, policy, salt).max(now + RETRY)
     }
 
     /// The end of the last pause.

@@ -12,7 +12,7 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_protocol::frame::{FRAME_BYTES_MAX_DEFAULT, FrameReader};
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response};
 
-use super::backoff::{Backoff, Pace};
+use super::backoff::{Backoff, BackoffPolicy};
 use super::timeouts::Timeouts;
 use super::versions::Versions;
 use super::{Address, Lane, Tag};
@@ -144,10 +144,11 @@ impl Connection {
         }
 
         if is_retriable_failure(response) {
-            self.backoffs
-                .entry(response.key())
-                .or_default()
-                .failed(now, Pace::REQUEST, salt);
+            self.backoffs.entry(response.key()).or_default().failed(
+                now,
+                BackoffPolicy::REQUEST,
+                salt,
+            );
         } else {
             self.backoffs.remove(&response.key());
         }

@@ -11,7 +11,7 @@ use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
 use tabmq_protocol::messages::{self, MetadataRequest, MetadataResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
-use super::{Address, Backoff, Net, Pace, RETRY};
+use super::{Address, Backoff, BackoffPolicy, Net, RETRY};
 
 /// `metadata.max.age.ms`: the age at which metadata is refreshed, to find new partitions and
 /// brokers.
@@ -89,7 +89,8 @@ impl Net {
     pub(super) fn slow_down_first_requests(&mut self, now: Instant) {
         self.first_requests.is_failing = true;
         if std::mem::take(&mut self.first_requests.last_was_first) {
-            self.metadata_backoff.failed(now, Pace::LOOKUP, self.salt);
+            self.metadata_backoff
+                .failed(now, BackoffPolicy::LOOKUP, self.salt);
         }
     }
 
@@ -429,7 +430,8 @@ impl Net {
         self.first_requests.has_new_topic = false;
         self.first_requests.last_was_first = is_first;
         if !is_first {
-            self.metadata_backoff.failed(now, Pace::LOOKUP, self.salt);
+            self.metadata_backoff
+                .failed(now, BackoffPolicy::LOOKUP, self.salt);
         }
 
         // A request that may create topics names only the missing ones, or it would bring back

@@ -31,7 +31,7 @@ use metadata::FirstRequests;
 use timeouts::Timeouts;
 use versions::{FEATURES_VERSION, Features, Versions, api_versions};
 
-pub use backoff::{Backoff, Pace, RETRY};
+pub use backoff::{Backoff, BackoffPolicy, RETRY};
 pub(crate) use errors::may_pass;
 pub use metadata::{PartitionMeta, TopicMeta};
 pub use versions::{TransactionProtocol, lack};
@@ -487,7 +487,7 @@ impl Net {
             self.lost
                 .entry(connection.address.clone())
                 .or_default()
-                .failed(now, Pace::CONNECT, self.salt);
+                .failed(now, BackoffPolicy::CONNECT, self.salt);
         }
         self.slow_down_first_requests(now);
         self.refresh_soon(now);

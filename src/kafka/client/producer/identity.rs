@@ -7,7 +7,7 @@ use tabmq_base::types::{ProducerEpoch, ProducerId, TopicPartition};
 use tabmq_protocol::messages::InitProducerIdRequest;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
-use super::super::net::Pace;
+use super::super::net::BackoffPolicy;
 use super::super::transactional::failure_of;
 use super::super::{ClientError, FailureKind, NetError};
 use super::Producer;
@@ -68,9 +68,9 @@ impl Producer {
                 }
             }
             result => {
-                self.init_at = self
-                    .init_backoff
-                    .retry_at(now, Pace::REQUEST, self.net.salt());
+                self.init_at =
+                    self.init_backoff
+                        .retry_at(now, BackoffPolicy::REQUEST, self.net.salt());
                 let failure = failure_of(&self.net, ApiKey::InitProducerId, &result);
                 if let Some(mut error) = failure.filter(|error| !error.retriable()) {
                     if error.code() == Some(ErrorCode::ClusterAuthorizationFailed) {

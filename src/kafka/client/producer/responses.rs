@@ -9,7 +9,7 @@ use tabmq_protocol::messages::ProduceResponse;
 use tabmq_protocol::messages::produce_response::PartitionProduceResponse;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
-use super::super::net::{Backoff, Pace, RETRY, Tag};
+use super::super::net::{Backoff, BackoffPolicy, RETRY, Tag};
 use super::super::{CallId, ClientError, NetError};
 use super::batch::{Batch, Origin};
 use super::splitting::is_about_content;
@@ -236,7 +236,9 @@ impl Producer {
         queue.retry_at = Some(match attempt {
             // Connections have their own backoff.
             FailedAttempt::NotSent => now + RETRY * front.attempts.min(2),
-            _ => queue.backoff.retry_at(now, Pace::REQUEST, self.net.salt()),
+            _ => queue
+                .backoff
+                .retry_at(now, BackoffPolicy::REQUEST, self.net.salt()),
         });
     }
 

@@ -209,7 +209,7 @@ fn no_vote_is_asked_for_before_a_majority_would_give_it() {
 /// True while a node must not rely on what it has replayed.
 fn doubts(all: &Nodes, node: BrokerId) -> bool {
     all.quorum(node)
-        .is_doubtful(all.quorum(node).high_watermark())
+        .is_rechecking(all.quorum(node).high_watermark())
 }
 
 #[test]

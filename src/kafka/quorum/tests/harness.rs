@@ -156,11 +156,11 @@ impl Nodes {
             .waiting
             .extract_if(.., |_, (_, at, _)| *at == id)
             .collect::<Vec<_>>();
-        for (_, (asker, at, request)) in of_it {
+        for (_, (requester, at, request)) in of_it {
             self.push(
                 HOP,
                 Event::Response {
-                    to: asker,
+                    to: requester,
                     from: at,
                     id: request,
                     result: Err(PeerError::Disconnected),
@@ -469,17 +469,17 @@ impl Nodes {
                 Reply::Close(_) => Err(PeerError::Disconnected),
                 _ => continue,
             };
-            let Some((asker, at, request)) = self.waiting.remove(&token) else {
+            let Some((requester, at, request)) = self.waiting.remove(&token) else {
                 if let Ok(response) = result {
                     self.answers.insert(token, response);
                 }
                 continue;
             };
-            if !self.cut.contains(&(id, asker)) {
+            if !self.cut.contains(&(id, requester)) {
                 self.push(
                     HOP,
                     Event::Response {
-                        to: asker,
+                        to: requester,
                         from: at,
                         id: request,
                         result,

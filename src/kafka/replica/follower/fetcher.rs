@@ -24,7 +24,7 @@
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Timers, earliest};
 use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, TopicId};
-use tabmq_effects::{Asker, Lane, RequestId, Turn};
+use tabmq_effects::{Lane, PeerRequester, RequestId, Turn};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::{FetchSession, SessionRequest};
 use tabmq_protocol::messages::fetch_request::{
@@ -253,9 +253,13 @@ impl Fetcher {
         let body = wire_request(settings, wait_max, request);
         let lane = Lane::ReplicaFetch;
         let timeout = settings.timeout;
-        let id = turn
-            .fx
-            .request(Asker::Followers, self.leader, lane, body.into(), timeout);
+        let id = turn.fx.request(
+            PeerRequester::Followers,
+            self.leader,
+            lane,
+            body.into(),
+            timeout,
+        );
 
         let sent = InFlight {
             session: self.sessions,

@@ -12,7 +12,7 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{LeaderEpoch, LogId, Offset};
-use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
+use tabmq_effects::{Lane, PeerRequester, PeerResult, RequestId, Turn};
 use tabmq_log::ReadOutcome;
 use tabmq_log::io::IoResult;
 use tabmq_protocol::batch::batches;
@@ -337,7 +337,7 @@ impl RepairCheck {
         // The lane of dead letters is mostly idle. On the followers' lane, each of these fetches
         // would wait behind a long poll.
         self.last_fetch = Some(turn.fx.request(
-            Asker::Followers,
+            PeerRequester::Followers,
             leader,
             Lane::DeadLetters,
             body.into(),

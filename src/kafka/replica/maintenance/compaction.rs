@@ -28,15 +28,17 @@ pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
         .values()
         .filter(|partition| !lacks_space(replicas, partition))
         .filter_map(|partition| {
-            let dirt = partition.log.dirt(turn.date(), partition.high_watermark)?;
-            is_worth_cleaning(dirt, &partition.config).then_some((
-                dirt.permille,
+            let dirty_ratio = partition
+                .log
+                .dirty_ratio(turn.date(), partition.high_watermark)?;
+            is_worth_cleaning(dirty_ratio, &partition.config).then_some((
+                dirty_ratio.permille,
                 partition.id,
-                dirt,
+                dirty_ratio,
             ))
         })
         .max_by_key(|(permille, id, _)| (*permille, *id));
-    let Some((_, log, dirt)) = dirtiest else {
+    let Some((_, log, dirty_ratio)) = dirtiest else {
         return;
     };
 
@@ -49,7 +51,7 @@ pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
         &mut partition.log,
         partition.high_watermark,
         budget,
-        dirt,
+        dirty_ratio,
     );
     partition.keep_tombstones_for_absent_replicas();
     partition

@@ -5,7 +5,7 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{Offset, TopicPartition};
 use tabmq_effects::Effects;
-use tabmq_log::{Dirt, PartitionLog};
+use tabmq_log::{DirtyRatio, PartitionLog};
 
 /// An event is emitted each time the cleaning advances by this much, in thousandths.
 const REPORT_STEP_PERMILLE: u32 = 50;
@@ -29,14 +29,14 @@ pub(crate) struct Cleaning(Option<CleaningState>);
 #[derive(Debug, Clone, Copy)]
 struct CleaningState {
     /// How dirty the log was at the start.
-    dirt: Dirt,
+    dirty_ratio: DirtyRatio,
     /// The progress in the last event, in thousandths.
     reported: Option<u32>,
 }
 
 /// True if a log that is this dirty should be cleaned.
-pub(crate) fn is_worth_cleaning(dirt: Dirt, config: &TopicConfig) -> bool {
-    dirt.permille > config.min_cleanable_dirty_permille || dirt.overdue
+pub(crate) fn is_worth_cleaning(dirty_ratio: DirtyRatio, config: &TopicConfig) -> bool {
+    dirty_ratio.permille > config.min_cleanable_dirty_permille || dirty_ratio.overdue
 }
 
 impl Cleaning {
@@ -47,23 +47,23 @@ impl Cleaning {
         log: &mut PartitionLog,
         high_watermark: Offset,
         budget: usize,
-        dirt: Dirt,
+        dirty_ratio: DirtyRatio,
     ) {
         log.begin_cleaning(date, high_watermark, budget);
         self.0 = log.is_cleaning().then_some(CleaningState {
-            dirt,
+            dirty_ratio,
             reported: None,
         });
     }
 
     /// Follows a cleaning that was begun for lack of space, however clean the log is.
     pub(crate) fn follow(&mut self, log: &PartitionLog) {
-        let dirt = Dirt {
+        let dirty_ratio = DirtyRatio {
             permille: 1000,
             overdue: true,
         };
         self.0 = log.is_cleaning().then_some(CleaningState {
-            dirt,
+            dirty_ratio,
             reported: None,
         });
     }
@@ -77,14 +77,17 @@ impl Cleaning {
         config: &TopicConfig,
         fx: &mut Effects,
     ) {
-        let Some(CleaningState { mut dirt, .. }) = self.0 else {
+        let Some(CleaningState {
+            mut dirty_ratio, ..
+        }) = self.0
+        else {
             return;
         };
-        dirt.overdue &= log
+        dirty_ratio.overdue &= log
             .config()
             .compaction
             .is_some_and(|rules| rules.max_lag.is_some());
-        if log.config().compaction.is_none() || !is_worth_cleaning(dirt, config) {
+        if log.config().compaction.is_none() || !is_worth_cleaning(dirty_ratio, config) {
             log.abort_cleaning();
             self.report_progress(tp, log, fx);
         }

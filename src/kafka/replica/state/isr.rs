@@ -6,7 +6,7 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{
     BrokerEpoch, BrokerId, LeaderEpoch, LogId, PartitionEpoch, PartitionIndex, TopicId,
 };
-use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
+use tabmq_effects::{Lane, PeerRequester, PeerResult, RequestId, Turn};
 use tabmq_protocol::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use tabmq_protocol::messages::{self, AlterPartitionRequest};
 use tabmq_protocol::{ErrorCode, Response};
@@ -91,7 +91,7 @@ impl IsrChanges {
         let proposals = std::mem::take(&mut self.waiting);
         let body = request(node_id, epoch, &proposals);
         let id = turn.fx.request(
-            Asker::Leaders,
+            PeerRequester::Leaders,
             controller,
             Lane::Control,
             body.into(),

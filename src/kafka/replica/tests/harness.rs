@@ -16,7 +16,7 @@ use tabmq_base::types::{
     TopicId, TopicPartition, Uuid,
 };
 use tabmq_effects::{
-    Asker, Call, Effects, Lane, PeerError, PeerResult, Reply, ReplyToken, RequestId, Turn,
+    Call, Effects, Lane, PeerError, PeerRequester, PeerResult, Reply, ReplyToken, RequestId, Turn,
 };
 use tabmq_log::io::{IoId, IoOp};
 use tabmq_log::unsealed;
@@ -464,8 +464,8 @@ impl Cluster {
                 result,
             } => {
                 if self.nodes.contains_key(&to) {
-                    self.with(to, |manager, turn| match id.asker {
-                        Asker::Leaders => manager.controller_answered(turn, id, &result),
+                    self.with(to, |manager, turn| match id.requester {
+                        PeerRequester::Leaders => manager.controller_answered(turn, id, &result),
                         _ => manager.leader_answered(turn, id, from, result),
                     });
                 }

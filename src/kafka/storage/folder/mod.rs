@@ -24,7 +24,7 @@ use std::ops::Range;
 use bytes::Bytes;
 
 use crate::change::{ALL, Change, size_of};
-use crate::space::{Remedy, Space};
+use crate::space::{RetryStep, Space};
 use crate::{Inventory, Storage, SyncStorage};
 use extent::{Extent, HEAD_BYTES, LABEL_BYTES};
 pub use files::{FileId, Files};
@@ -223,12 +223,12 @@ impl Folder {
                 result => return result,
             }
             match (self.space.refused(), op) {
-                (Remedy::LeaveOut, Some(IoOp::Append { chunks, .. })) => {
+                (RetryStep::LeaveOut, Some(IoOp::Append { chunks, .. })) => {
                     self.refused_bytes = size_of(chunks) as u64;
                 }
-                (Remedy::LeaveOut, _) => self.refused_bytes = 0,
-                (Remedy::Release(_), _) => reserve::shrink(&mut *self.files, self.space),
-                (Remedy::Nothing, _) => break,
+                (RetryStep::LeaveOut, _) => self.refused_bytes = 0,
+                (RetryStep::Release(_), _) => reserve::shrink(&mut *self.files, self.space),
+                (RetryStep::Nothing, _) => break,
             }
         }
         Err(IoError::QuotaExceeded)

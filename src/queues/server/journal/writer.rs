@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use tabmq_base::time::{Dated, Duration, Instant, Skewed, earliest};
 use tabmq_client::NetError;
-use tabmq_client::net::{Backoff, Net, Pace, Tag};
+use tabmq_client::net::{Backoff, BackoffPolicy, Net, Tag};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::batch::{BatchHeader, move_timestamps, sequence_after, set_producer};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
@@ -300,7 +300,9 @@ impl Writer {
             }
             Err(failure) => {
                 self.give_up_requests(now);
-                self.retry_at = self.backoff.retry_at(now, Pace::REQUEST, net.salt());
+                self.retry_at = self
+                    .backoff
+                    .retry_at(now, BackoffPolicy::REQUEST, net.salt());
                 net.refresh(now);
                 // A later batch may have failed only because of an earlier one.
                 if index == 0 {

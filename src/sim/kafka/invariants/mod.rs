@@ -213,7 +213,7 @@ pub struct Checker {
 
 impl Checker {
     /// Checks one broker after a step.
-    pub fn look_at(&mut self, world: &World, id: BrokerId) -> Checked {
+    pub fn check_broker(&mut self, world: &World, id: BrokerId) -> Checked {
         let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
             return Ok(());
         };
@@ -291,13 +291,13 @@ impl Checker {
 
         // If replicas were added or removed, the two lists can't be compared by position.
         if !replicas
-            .glances()
+            .fingerprints()
             .map(|(log, ..)| log)
             .eq(seen.iter().map(|(log, _)| *log))
         {
             self.forget_removed(id, broker);
             let previous: BTreeMap<LogId, ReplicaFingerprint> = seen.drain(..).collect();
-            for (log, tp, snapshot) in replicas.glances() {
+            for (log, tp, snapshot) in replicas.fingerprints() {
                 if previous.get(&log) != Some(&snapshot) {
                     self.check_replica(world, id, tp)?;
                 }
@@ -306,7 +306,7 @@ impl Checker {
             return Ok(());
         }
 
-        for ((_, tp, snapshot), (_, seen)) in replicas.glances().zip(seen) {
+        for ((_, tp, snapshot), (_, seen)) in replicas.fingerprints().zip(seen) {
             if *seen != snapshot {
                 self.check_replica(world, id, tp)?;
                 *seen = snapshot;
@@ -365,7 +365,7 @@ impl Checker {
         // Both lists are in the order of their log ids.
         let mut hosted = broker
             .replicas()
-            .glances()
+            .fingerprints()
             .map(|(log, _, _)| log)
             .peekable();
         let mut removed = Vec::new();
@@ -551,7 +551,7 @@ impl Checker {
     }
 
     /// The highest offset up to which any broker has replayed the metadata log.
-    pub fn metadata_told(&self) -> Offset {
+    pub fn highest_replayed_offset(&self) -> Offset {
         self.isr_members.newest()
     }
 

@@ -23,7 +23,7 @@ use super::event::{Stream, ToClient, WorldEvent, digest};
 use super::node::{ArmedCrash, Node};
 use super::queue::Queue;
 use super::storage::FaultyStorage;
-use super::tap::{ClientConn, Tap, Tapped, Ticket, Wire};
+use super::tap::{ClientConn, InFlightId, Tap, TapEvent, Wire};
 use super::wall_clock::WallClock;
 
 pub use computer::HasWallClock;
@@ -241,7 +241,7 @@ impl World {
 
     /// The reports since the last call. The first call turns reports on; from then on they take the
     /// place of `events`.
-    pub fn take_reports(&mut self) -> Vec<Tapped> {
+    pub fn take_reports(&mut self) -> Vec<TapEvent> {
         self.tap.0.replace(Vec::new()).unwrap_or_default()
     }
 
@@ -446,7 +446,7 @@ impl World {
                 .filter(|node| node.broker.is_some() && node.paused_at.is_none());
             if let Some(input) = node.and_then(|node| node.held.pop_front()) {
                 self.steps += 1;
-                self.tap.report(|| Tapped::Resumed(id));
+                self.tap.report(|| TapEvent::Resumed(id));
                 self.handle_input(id, input);
                 return true;
             }
@@ -636,7 +636,7 @@ impl World {
         );
         if let Some(connection) = self.connections.get(&conn) {
             let wire = Wire::Client(conn, connection.broker);
-            self.tap.report(|| Tapped::Sent {
+            self.tap.report(|| TapEvent::Sent {
                 wire,
                 is_request: true,
                 bytes,
@@ -670,9 +670,9 @@ impl World {
         }
     }
 
-    /// Schedules an input from a client's connection. Returns its ticket and time of arrival, or
+    /// Schedules an input from a client's connection. Returns its id and time of arrival, or
     /// `None` if it is lost.
-    fn send_to_broker(&mut self, conn: ClientConn, input: Input) -> Option<(Ticket, Instant)> {
+    fn send_to_broker(&mut self, conn: ClientConn, input: Input) -> Option<(InFlightId, Instant)> {
         let connection = self.connections.get_mut(&conn)?;
         connection.broken |= self.hidden.contains(&connection.broker);
         if connection.broken {
@@ -707,7 +707,7 @@ impl World {
         self.steps += 1;
         self.digest = digest(self.digest, at, &event);
 
-        let ticket = self.queue.last_popped();
+        let in_flight = self.queue.last_popped();
         match event {
             WorldEvent::ToBroker {
                 id,
@@ -718,10 +718,10 @@ impl World {
                 if link.is_none_or(|(peer, generation)| {
                     self.link_generation(id, peer) == Some(generation)
                 }) {
-                    self.tap.report(|| Tapped::Arrived(ticket));
+                    self.tap.report(|| TapEvent::Arrived(in_flight));
                     self.give_input(id, input);
                 } else {
-                    self.tap.report(|| Tapped::Dropped(ticket));
+                    self.tap.report(|| TapEvent::Dropped(in_flight));
                 }
             }
             WorldEvent::Io {
@@ -730,17 +730,17 @@ impl World {
                 io,
                 op,
             } if self.is_current(id, incarnation) => {
-                self.tap.report(|| Tapped::Arrived(ticket));
+                self.tap.report(|| TapEvent::Arrived(in_flight));
                 self.execute(id, io, op);
             }
             WorldEvent::Wake { id, incarnation } if self.is_current(id, incarnation) => {
                 if self.nodes.get(&id).and_then(|node| node.wake_at) == Some(at) {
-                    self.tap.report(|| Tapped::Woke(id));
+                    self.tap.report(|| TapEvent::Woke(id));
                     self.give_input(id, Input::Tick);
                 }
             }
             WorldEvent::ToClient(what) => {
-                self.tap.report(|| Tapped::Arrived(ticket));
+                self.tap.report(|| TapEvent::Arrived(in_flight));
                 match &what {
                     ToClient::Closed(conn) => drop(self.connections.remove(conn)),
                     ToClient::Bytes(conn, bytes) => self.count_received(*conn, bytes.len()),
@@ -750,7 +750,7 @@ impl World {
             }
             // The event was for an incarnation that has ended.
             WorldEvent::ToBroker { .. } | WorldEvent::Io { .. } | WorldEvent::Wake { .. } => {
-                self.tap.report(|| Tapped::Dropped(ticket));
+                self.tap.report(|| TapEvent::Dropped(in_flight));
             }
         }
         true
@@ -939,7 +939,7 @@ impl World {
                     let arrives = (!connection.broken)
                         .then(|| self.schedule(Stream::Client { conn, up: false }, event));
                     let wire = Wire::Client(conn, id);
-                    self.tap.report(|| Tapped::Sent {
+                    self.tap.report(|| TapEvent::Sent {
                         wire,
                         is_request: false,
                         bytes,
@@ -974,7 +974,7 @@ impl World {
                 Output::Close(conn @ Conn::Peer { .. }) => panic!("{id} closed {conn:?}"),
                 Output::Submit { io, op } => {
                     self.tap
-                        .report(|| Tapped::Submitted(self.queue.next_number(), id, op.clone()));
+                        .report(|| TapEvent::Submitted(self.queue.next_number(), id, op.clone()));
                     self.schedule(
                         Stream::Storage(id),
                         WorldEvent::Io {
@@ -1012,7 +1012,7 @@ impl World {
         }
 
         if let Some(reports) = &mut self.tap.0 {
-            reports.push(Tapped::Event(id, event));
+            reports.push(TapEvent::Event(id, event));
         } else if self.keeps_frequent || is_checked || event.state_key().is_none() {
             self.events.push((self.now, id, event));
         }
@@ -1072,7 +1072,7 @@ impl World {
         } else {
             Wire::Peer(to, from, lane)
         };
-        self.tap.report(|| Tapped::Sent {
+        self.tap.report(|| TapEvent::Sent {
             wire,
             is_request,
             bytes,
@@ -1081,7 +1081,7 @@ impl World {
     }
 
     /// Schedules an event after a random delay, in order within its stream.
-    fn schedule(&mut self, stream: Stream, event: WorldEvent) -> (Ticket, Instant) {
+    fn schedule(&mut self, stream: Stream, event: WorldEvent) -> (InFlightId, Instant) {
         let mut min = self.latency_min;
         let max = match stream {
             Stream::Storage(id) => {
@@ -1106,9 +1106,9 @@ impl World {
         let end = self.stream_ends.entry(stream.number()).or_default();
         *end = (*end).max(self.now + delay);
 
-        let ticket = self.queue.next_number();
+        let in_flight = self.queue.next_number();
         let at = *end;
         self.queue.push(at, event);
-        (ticket, at)
+        (in_flight, at)
     }
 }

@@ -487,7 +487,7 @@ impl<'a> Run<'a> {
             {
                 self.kafka_checker.compacts(log.id());
             }
-            self.kafka_checker.look_at(&self.world, id)?;
+            self.kafka_checker.check_broker(&self.world, id)?;
         }
         self.turns += 1;
         if self.turns > TURNS_MAX {

@@ -22,7 +22,7 @@ use tabmq_base::types::TopicName;
 use tabmq_protocol::batch::BatchError;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
-use super::super::net::{Backoff, Net, Pace, RETRY, Tag};
+use super::super::net::{Backoff, BackoffPolicy, Net, RETRY, Tag};
 use super::super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError,
     OutputQueue, not_before,
@@ -441,7 +441,9 @@ impl BatchClient {
                 if error.retriable()
                     && error.kind != FailureKind::Protocol(ErrorCode::CorruptMessage) =>
             {
-                task.retry_at = task.backoff.retry_at(now, Pace::REQUEST, self.net.salt());
+                task.retry_at = task
+                    .backoff
+                    .retry_at(now, BackoffPolicy::REQUEST, self.net.salt());
                 task.record_failure(now, error);
                 if self.identity.numbers_by_offset && matches!(task.work, Work::Append(_)) {
                     task.deadline = now;

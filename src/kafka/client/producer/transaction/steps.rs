@@ -11,7 +11,7 @@ use tabmq_protocol::messages::{self, AddOffsetsToTxnRequest, TxnOffsetCommitRequ
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 use super::super::super::coordinator::Turn;
-use super::super::super::net::{Backoff, Lane, Pace, RETRY, Tag, TransactionProtocol};
+use super::super::super::net::{Backoff, BackoffPolicy, Lane, RETRY, Tag, TransactionProtocol};
 use super::super::super::transactional::{Writer, failure_of, version_max};
 use super::super::super::{CallId, ClientError, FailureKind, NetError, wire_topic};
 use super::super::{Producer, ProducerReply};
@@ -392,7 +392,8 @@ impl Producer {
             let at = if moved {
                 now + RETRY
             } else {
-                txns.backoff.retry_at(now, Pace::REQUEST, self.net.salt())
+                txns.backoff
+                    .retry_at(now, BackoffPolicy::REQUEST, self.net.salt())
             };
             txns.retry_at = Some(at);
             return;

@@ -22,7 +22,7 @@ pub enum ClientNotification<Reply, Event> {
 
 /// A client's state machine, with its connections to the simulated brokers.
 #[derive(Clone)]
-pub struct Wired<C> {
+pub struct ConnectedClient<C> {
     machine: C,
     /// The client's id for each connection, by the world's id, and the reverse.
     by_world: BTreeMap<ClientConn, ConnId>,
@@ -35,15 +35,15 @@ pub struct Wired<C> {
     origin_ms: Option<i64>,
 }
 
-/// As `Wired::new`, for a client that needs dates.
-pub fn wire_with_date<C: Client + Skewed>(machine: C) -> Wired<C> {
-    Wired {
+/// As `ConnectedClient::new`, for a client that needs dates.
+pub fn connect_with_date<C: Client + Skewed>(machine: C) -> ConnectedClient<C> {
+    ConnectedClient {
         set_skew: Some(C::set_skew),
-        ..Wired::new(machine)
+        ..ConnectedClient::new(machine)
     }
 }
 
-impl<C: Client> Wired<C> {
+impl<C: Client> ConnectedClient<C> {
     /// A client without connections.
     pub fn new(machine: C) -> Self {
         Self {
