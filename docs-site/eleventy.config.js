@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import syntaxHighlight from '@11ty/eleventy-plugin-syntaxhighlight'
 import Slugger from 'github-slugger'
 import { apiPages } from './api.js'
-import { API, ASSETS, IMAGE, MOVED, collectSources, navigation, targetOf, urlOf } from './sources.mjs'
+import { API, ASSETS, IMAGE, collectSources, navigation, targetOf, urlOf } from './sources.mjs'
 
 /** @typedef {import('markdown-it').StateCore} State */
 
@@ -55,18 +55,6 @@ function alignCells({ tokens }) {
 }
 
 /** @param {import('@11ty/eleventy/UserConfig').default} eleventy */
-function addRedirects(eleventy) {
-  eleventy.addTemplate('_includes/redirect.njk', readFileSync('redirect.njk', 'utf8'))
-  const urls = new Set([...sources.values()].map(({ url }) => url))
-  for (const [url, path] of Object.entries(MOVED)) {
-    if (urls.has(url)) continue
-    if (!sources.has(path)) throw new Error(`moved.json redirects ${url} to ${path}, which the site does not have`)
-    const target = rootOf(url) + sources.get(path).url
-    eleventy.addTemplate(`${url}.md`, '', { layout: 'redirect.njk', permalink: url, target })
-  }
-}
-
-/** @param {import('@11ty/eleventy/UserConfig').default} eleventy */
 export default function configure(eleventy) {
   eleventy.addPlugin(syntaxHighlight)
   eleventy.amendLibrary('md', (markdown) => {
@@ -98,7 +86,6 @@ export default function configure(eleventy) {
     const data = { layout: 'layout.njk', permalink: url, source, groups, isSearched, isGenerated, ...place }
     eleventy.addTemplate(`${url}.md`, markdown, data)
   }
-  addRedirects(eleventy)
 
   for (const [path, url] of Object.entries(ASSETS)) eleventy.addPassthroughCopy({ [`../${path}`]: url })
   for (const name of ['docs.css', 'docs.js', 'icon.svg']) eleventy.addPassthroughCopy(name)

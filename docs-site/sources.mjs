@@ -23,12 +23,6 @@ const LANGUAGES = { mjs: 'js', rs: 'rust', svelte: 'html', vue: 'html' }
 
 const read = (/** @type {string} */ path) => readFileSync(join(ROOT, path), 'utf8')
 
-/**
- * Addresses of earlier releases, each with the file that it redirects to if the site lacks it.
- * @type {Record<string, string>}
- */
-export const MOVED = JSON.parse(read('docs-site/moved.json'))
-
 /** @type {{ types?: string }[]} */
 const entries = Object.values(JSON.parse(read('www/sdk/package.json')).exports)
 /** The types of the package's entries. */

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { MOVED } from '../../docs-site/sources.mjs'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../support/browser.mjs'
 import { pagesIn, read } from '../support/markdown.mjs'
@@ -11,10 +10,9 @@ import { pagesIn, read } from '../support/markdown.mjs'
 const files = readdirSync(fromRoot('dist/docs'), { recursive: true, encoding: 'utf8' })
 const pages = new Map(files.filter((name) => name.endsWith('.html')).map((name) => [name, read(`dist/docs/${name}`)]))
 
-test('the site has each page of docs/ in its sidebar, and each address of earlier releases', () => {
+test('the site has each page of docs/ in its sidebar', () => {
   const [sidebar] = /<nav class="pages".*?<\/nav>/s.exec(pages.get('index.html'))
   for (const page of pagesIn('docs')) assert.ok(sidebar.includes(page.replace(/^docs\/(.*)\.md$/, '"$1.html"')), page)
-  for (const address of Object.keys(MOVED)) assert.ok(pages.has(address), address)
 })
 
 test('no two names differ only in case, which macOS and Windows ignore', () => {

@@ -1,5 +1,5 @@
-// Every address that a release has written or documented leads to its subject, and Back returns from it.
-// A released link with a scenario opens another cluster, so the tests of links try those.
+// The addresses of views lead to their subjects, and Back returns from them. So do the links to lessons and scripts
+// that releases have written. A link with a scenario opens another cluster, so the tests of links try those.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
@@ -24,10 +24,9 @@ async function linksOf(releases) {
 /** The released address, how the page writes it, and its subject. */
 const LIVE = [
   ['#/', '#/play', 'tabmq-play'],
-  ['#/cluster', '#/network', 'tabmq-network'],
-  ['#cluster', '#/network', 'tabmq-network'],
-  ['#/cluster/broker-2', '#/network/broker-2', 'tabmq-network [data-broker="2"].pointed'],
-  ['#/cluster/link-1-2', '#/network/link-1-2', 'tabmq-link-panel'],
+  ['#network', '#/network', 'tabmq-network'],
+  ['#/network/broker-2', '#/network/broker-2', 'tabmq-network [data-broker="2"].pointed'],
+  ['#/network/link-1-2', '#/network/link-1-2', 'tabmq-link-panel'],
   ['#/topics', '#/topics', 'a[href="#/topics/orders"]'],
   ['#/topics/orders', '#/topics/orders', 'h1:has-text("orders")'],
   ['#/topics/orders?partition=2', '#/topics/orders', '[data-partition="2"]'],
@@ -37,9 +36,7 @@ const LIVE = [
   ['#/groups', '#/groups', 'a[href="#/groups/billing"]'],
   ['#/groups/billing', '#/groups/billing', 'h1:has-text("billing")'],
   ['#/transactions', '#/transactions', 'tabmq-transactions'],
-  ['#/watch', '#/charts', 'tabmq-charts'],
-  ['#/watch?kind=groups&broker=2&topic=orders', '#/charts?kind=groups&broker=2&topic=orders', 'tabmq-charts'],
-  ['#/note', '#/learn', 'tabmq-learn a[href^="#/lessons/"]'],
+  ['#/charts?kind=groups&broker=2&topic=orders', '#/charts?kind=groups&broker=2&topic=orders', 'tabmq-charts'],
   ['#/lessons', '#/learn', 'tabmq-learn a[href^="#/lessons/"]'],
   ['#/lessons/acks-1?step=2&t=7000', '#/lessons/acks-1?step=2', 'tabmq-lesson [data-now="7000"]'],
   ['#/lessons/edit?from=acks-1', '#/lessons/edit', 'tabmq-lesson-editor [name=title]'],
@@ -47,7 +44,6 @@ const LIVE = [
   ...(await linksOf(RELEASES.slice(-2))),
   ['#/code', '#/code', '.cm-content'],
   ['#/share', '#/share', 'dialog [data-do=snapshots]'],
-  ['#/inspect', '#/topics', 'a[href="#/topics/orders"]'],
   ['#/charts', '#/charts', 'tabmq-charts'],
   ['#/network', '#/network', 'tabmq-network'],
   ['#/play/orders', '#/play/orders', 'tabmq-play :text("two apples")'],
@@ -123,11 +119,11 @@ test("released addresses keep the page's options: the Lab as the source, and a f
   const run = (await linkOf('d79f899/files/script.link')).split('?')[1]
   for (const [options, released, own, subject] of [
     ['source=lab', '', '#/network?t=', 'tabmq-network'],
-    ['source=lab', `#/cluster?${run}`, '#/network?t=2000&script=', 'tabmq-lab-bar [data-now="2000"]'],
-    ['source=lab', `#/watch?kind=groups&${run}`, '#/charts?kind=groups&t=2000', 'tabmq-charts'],
-    ['embed=1', '#/cluster', '#/network', '.embedded tabmq-network'],
-    ['embed=1', '#/watch', '#/charts', '.embedded tabmq-charts'],
-    ['name=shop&storage=memory', '#/cluster', '#/network', '[data-slot=cluster]:has-text("shop")'],
+    ['source=lab', `#/network?${run}`, '#/network?t=2000&script=', 'tabmq-lab-bar [data-now="2000"]'],
+    ['source=lab', `#/charts?kind=groups&${run}`, '#/charts?kind=groups&t=2000', 'tabmq-charts'],
+    ['embed=1', '#/network', '#/network', '.embedded tabmq-network'],
+    ['embed=1', '#/charts', '#/charts', '.embedded tabmq-charts'],
+    ['name=shop&storage=memory', '#/network', '#/network', '[data-slot=cluster]:has-text("shop")'],
   ]) {
     await page.goto(`${site.url}/pages/blank.html`)
     await page.goto(`${site.url}/?${options}${released}`)

@@ -1,13 +1,15 @@
 // Collects the public names of a built checkout. As a command it adds the new ones to names.txt:
 //
 //   node tests/releases/names.mjs [CHECKOUT]
-import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { typeNames } from './type-names.mjs'
 
 const LIST = fileURLToPath(new URL('names.txt', import.meta.url))
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
+/** Members that only the package and the playground use. */
+const UNDOCUMENTED = ['member admin.removeMembers', 'member cluster.model']
 
 /**
  * `own`: the names that must be listed. `reachable`: other names that work, such as a field through a type's alias.
@@ -44,8 +46,6 @@ export async function compare(root = ROOT) {
  */
 async function flagNames(root) {
   const file = join(root, 'www/sdk/node/cli/flags.js')
-  // The releases without this file have all their flags in the list.
-  if (!existsSync(file)) return { own: [], reachable: [] }
   const { CLUSTER } = await import(pathToFileURL(file).href)
   /**
    * @param {string} title
@@ -65,7 +65,7 @@ async function flagNames(root) {
 }
 
 /**
- * Configs, page addresses, elements and make targets.
+ * Configs and elements.
  * @param {string} root
  */
 function sourceNames(root) {
@@ -80,32 +80,20 @@ function sourceNames(root) {
     )
   const row = /\bRow(?:::new|::unset)?\(\s*"([a-z0-9.]+)"/g
   const kinds = {
-    // The first releases had no crate `base`.
-    config: ['src/base/config', 'src/base/config.rs', 'src/config', 'src/config.rs'].flatMap((path) => find(path, row)),
-    page: [
-      ...find('www/js/shell/routes.js', /^ {4}(\w+)[:,]/gm).map((name) => `#/${name}`),
-      ...find('www/js/kit/router.js', /name === '(\w+)'/g).map((name) => `#/${name}`),
-      ...filesOf(join(root, 'www/lessons')).map((file) => `#/lessons/${basename(file, '.json')}`),
-      ...find('www/js', /\boption\('(\w+)'\)/g).map((name) => `?${name}`),
-      ...find('www/js', /(?:\bquery\??\.(?:get|has)\(|numberIn\(query, |PARAMETER = )'(\w+)'/g).map(
-        (name) => `#/*?${name}`,
-      ),
-    ],
+    config: find('src/base/config', row),
     element: [
       ...find('www/sdk/elements.js', /^ {2}'(tabmq-[\w-]+)':/gm),
       ...find('www/sdk/elements.js', /observedAttributes = \[([^\]]*)\]/g).flatMap((list) =>
         list.match(/[\w-]+/g).map((name) => `tabmq-* ${name}`),
       ),
     ],
-    make: find('Makefile', /^([a-z][\w-]*):/gm),
   }
   return Object.entries(kinds).flatMap(([kind, names]) => names.map((name) => `${kind} ${name}`))
 }
 
 /** @param {string} path of a file or a folder */
 function filesOf(path) {
-  if (!existsSync(path)) return []
-  if (/\.\w+$|Makefile$/.test(path)) return [path]
+  if (/\.\w+$/.test(path)) return [path]
   return readdirSync(path).flatMap((name) => filesOf(join(path, name)))
 }
 
@@ -120,7 +108,7 @@ async function builtNames(root) {
     ...Object.keys(exports).map((path) => `entry tabmq${path.slice(1)}`),
     ...Object.keys(bin).map((name) => `entry npx ${name}`),
   ]
-  for (const file of ['index.js', 'inline.js', 'node.js', 'node.cjs'].filter((one) => existsSync(join(folder, one)))) {
+  for (const file of ['index.js', 'inline.js', 'node.js', 'node.cjs']) {
     const module = await import(pathToFileURL(join(folder, file)).href)
     // `_wasm` is only for the package's own lazy.js.
     const { _wasm, ...sdk } = module.default ?? module
@@ -146,7 +134,8 @@ async function liveNames({ createCluster }) {
     const names = Object.entries(objects).flatMap(([name, object]) => [
       ...[...Object.keys(object), ...Object.getOwnPropertyNames(Object.getPrototypeOf(object))]
         .filter((member) => member !== 'constructor')
-        .map((member) => `member ${name}.${member}`),
+        .map((member) => `member ${name}.${member}`)
+        .filter((member) => !UNDOCUMENTED.includes(member)),
       ...Object.values(Reflect.get(object, 'events') ?? {}).map((event) => `event ${name} ${event}`),
     ])
     const calls = {

@@ -11,8 +11,8 @@ import { becomes, picture, says, violations, visit } from '../../support/page.mj
 import { endOf, fromMenu, lessonOf, now, overflows, reaches, shows, withFewFrames } from './tools.mjs'
 import { wording } from '../../support/catalogues.mjs'
 
-/** The statements about Kafka that a released page has under `#/note/`, in its order. */
-const RELEASED = [
+/** The statements about Kafka, in their order. */
+const OF_KAFKA = [
   ...['decoupled', 'shared', 'again', 'offsets', 'immutable', 'retention', 'keys', 'keyless', 'order', 'batches'],
   ...['replicas', 'acks', 'election', 'quorum', 'bootstrap', 'growth'],
 ]
@@ -37,13 +37,13 @@ async function open(t, hash, { lang = 'en', options = {} } = {}) {
   return withFewFrames(await browser.open(`${site.url}/?storage=memory&lang=${lang}${hash}`))
 }
 
-test('each statement links to its lesson and has its released address, and no cluster starts', async (t) => {
+test('each statement links to its lesson, and no cluster starts', async (t) => {
   const page = await open(t, '#/learn')
   await page.waitForSelector('.course-chapter')
   const listed = (selector, name) =>
     page.$$eval(selector, (all, name) => all.map((one) => one.getAttribute(name)), name)
   assert.deepEqual(await listed('.statement:not([data-statement=disk])', 'data-statement'), [
-    ...RELEASED,
+    ...OF_KAFKA,
     ...Object.keys(CHAPTERS.rabbitmq),
     ...Object.keys(CHAPTERS.activemq),
     ...['others', 'never', 'whichOne'],
@@ -55,16 +55,14 @@ test('each statement links to its lesson and has its released address, and no cl
   assert.equal(await page.locator('main .primary').count(), 1)
   await picture(page, 'learn.png')
 
-  for (const [statement, [lesson]] of STATEMENTS) {
-    await visit(page, `#/note/${statement}`)
-    const title = `.named[data-statement=${statement}] h3 a`
-    await page.waitForSelector(title)
-    await becomes(() => isInSight(page, title), true)
-    assert.equal(await page.getAttribute(title, 'href'), `#/lessons/${lesson}`)
-  }
-  await page.click('.named h3 a')
+  assert.deepEqual(
+    await listed('.statement h3 a', 'href'),
+    STATEMENTS.map(([, [lesson]]) => `#/lessons/${lesson}`),
+  )
+  await page.click('.course-chapter:last-of-type summary')
+  await page.locator('.statement h3 a').last().click()
   await opens(page, STATEMENTS.at(-1)[1][0])
-  for (const hash of ['#/note', '#/lessons', '#/note/none']) {
+  for (const hash of ['#/learn', '#/lessons']) {
     await visit(page, hash)
     await page.click('tabmq-contents a[href="#/lessons/edit"]')
     await page.waitForSelector('tabmq-lesson-editor')

@@ -41,7 +41,7 @@ test('what needs the Lab says that it is being built, and starts once it is ther
   const lesson = await site.open('#/lessons/keys?t=0')
   const lab = await site.open('#/lab?t=0')
   const editor = await site.open('#/lessons/edit')
-  const views = await site.open('?source=lab&demo=off#/cluster?t=0')
+  const views = await site.open('?source=lab&demo=off#/network?t=0')
   await site.finish()
   for (const page of [lesson, lab, views]) await page.locator('tabmq-bench').waitFor()
   await editor.getByText(wording('en', 'lab.building')).waitFor({ state: 'detached' })

@@ -10,16 +10,13 @@ export const hasUrl = !host || host.mode === 'standalone'
 /** The name of the first view. Who brings a real Kafka cluster or a run of the Lab wants to look at it first. */
 export const home = () => (option('pipe') || option('source') === 'lab' ? 'network' : 'play')
 
-/** A view's own path, for any path that leads to it. Released addresses stay here for good. @param {string} path */
+/** A view's own path, for any path that leads to it. @param {string} path */
 function ownPath(path) {
   const [name] = path.split('/')
   const rest = path.slice(name.length)
   if (name === '') return home()
   if (name === 'share' && /[?&]scenario=/.test(location.hash)) return 'play'
-  if (name === 'note' || (name === 'lessons' && rest.length < 2)) return `learn${rest}`
-  if (name === 'inspect') return 'topics'
-  if (name === 'watch') return `charts${rest}`
-  if (name === 'cluster') return `network${rest}`
+  if (name === 'lessons' && rest.length < 2) return 'learn'
   return path
 }
 

@@ -58,8 +58,6 @@ function summaryOf({ found, unknown, isPartial }) {
 
 /** The view of the course's table of contents. */
 class Contents extends View {
-  static properties = { statement: {} }
-
   /**
    * By id.
    * @type {Record<string, LessonSummary> | null}
@@ -72,8 +70,6 @@ class Contents extends View {
    */
   #chapters = []
 
-  /** The statement that was scrolled to. */
-  #scrolledTo = ''
   #query = ''
 
   /**
@@ -90,19 +86,9 @@ class Contents extends View {
    */
   #error = null
 
-  constructor() {
-    super()
-    this.statement = ''
-  }
-
   connectedCallback() {
     super.connectedCallback()
     this.#load()
-  }
-
-  /** @param {Map<string, unknown>} changed */
-  willUpdate(changed) {
-    if (changed.has('statement')) this.#query = ''
   }
 
   render() {
@@ -155,13 +141,6 @@ class Contents extends View {
         <summary>${t('terms.glossary')}</summary>
         ${definitions()}
       </details>`
-  }
-
-  updated() {
-    if (!this.#lessons || this.statement === this.#scrolledTo) return
-    this.#scrolledTo = this.statement
-    // Wait a frame, because the shell first scrolls a new view to its top.
-    requestAnimationFrame(() => this.querySelector('.statement.named')?.scrollIntoView({ block: 'center' }))
   }
 
   /** @param {string} query */
@@ -225,7 +204,7 @@ class Contents extends View {
   }
 
   /**
-   * Draws a chapter. It is folded unless the address names one of its statements or the reader has begun it.
+   * Draws a chapter. It is folded unless the reader has begun it.
    * @param {string} name
    * @param {Record<string, string[]>} statements
    */
@@ -236,7 +215,7 @@ class Contents extends View {
     const isUnderWay = done < lessonIds.length && lessonIds.some((id) => isDone(id) && !SHORT_PATH.includes(id))
 
     const statement = (/** @type {[string, string[]]} */ [id, lessons]) =>
-      html`<li class="statement ${id === this.statement ? 'named' : ''}" data-statement=${id}>
+      html`<li class="statement" data-statement=${id}>
         <div>
           <h3><a href=${lessonAddress(lessons[0])}>${t(`learn.${id}.title`)}</a></h3>
           <p>${t(`learn.${id}.text`)}</p>
@@ -246,11 +225,7 @@ class Contents extends View {
           ${lessons.map((lesson) => this.#link(lesson, false, name === 'choice' || this.#brokers(lesson).join() !== mainBroker))}
         </ul>
       </li>`
-    return html`<details
-      class="course-chapter"
-      data-chapter=${name}
-      ${openWhen(Object.hasOwn(statements, this.statement) || (isUnderWay && !this.statement))}
-    >
+    return html`<details class="course-chapter" data-chapter=${name} ${openWhen(isUnderWay)}>
       <summary>
         <b>${t(`learn.chapter.${name}`)}</b>
         <small>${t(done ? 'learn.chapter.progress' : 'learn.chapter.size', { done, count: lessonIds.length })}</small>

@@ -1,4 +1,4 @@
-// The course. `#/learn` is its table of contents, `#/learn/<statement>` a place in it, `#/lessons/<id>` a lesson,
+// The course. `#/learn` is its table of contents, `#/lessons/<id>` a lesson,
 // `#/lessons/own?lesson=<packed>` somebody's own, and `#/lessons/edit` the editor.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
@@ -16,7 +16,7 @@ useStyles('./learn.css', import.meta.url)
 class Learn extends View {
   static properties = { param: {}, query: { attribute: false } }
   #session = new Session()
-  /** The lesson that the address names. Some statements have a lesson's id. */
+  /** The lesson that the address names. */
   #lesson = ''
 
   constructor() {
@@ -41,7 +41,7 @@ class Learn extends View {
       return html`<tabmq-lesson-editor .session=${this.#session} .query=${this.query}></tabmq-lesson-editor>`
     if (this.#lesson)
       return html`<tabmq-lesson .session=${this.#session} .name=${this.#lesson} .query=${this.query}></tabmq-lesson>`
-    return html`<tabmq-contents .statement=${this.param}></tabmq-contents>`
+    return html`<tabmq-contents></tabmq-contents>`
   }
 
   updated() {
