@@ -25,8 +25,8 @@ pub type Time = Whole<0, TIME_MAX>;
 pub type Interval = Whole<5, 60_000>;
 pub type Count = Whole<0, 5000>;
 
-/// The feature that a command or a figure needs. A file is saved in the earliest version that can
-/// hold its features, so that older builds refuse only what they can't play.
+/// The feature that a command or a figure needs. A file's version must be at least the one that
+/// has introduced it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Feature {
     Kafka,

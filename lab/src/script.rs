@@ -118,8 +118,7 @@ impl Script {
 
     pub fn json(&self) -> Value {
         let commands: Vec<&Value> = self.commands.iter().map(|timed| &timed.json).collect();
-        let version = self.feature().script_version();
-        json!({ "version": version, "seed": self.seed, "cluster": self.cluster.json, "commands": commands })
+        json!({ "version": VERSION, "seed": self.seed, "cluster": self.cluster.json, "commands": commands })
     }
 
     fn feature(&self) -> Feature {

@@ -357,7 +357,7 @@ fn with_checks(id: &str) -> Value {
 }
 
 #[test]
-fn a_released_lesson_plays_and_writes_scripts_of_version_1() {
+fn a_released_lesson_plays_and_writes_scripts_of_the_newest_version() {
     let lesson = Lesson::read(include_str!(
         "../../tests/releases/d79f899/files/lesson.json"
     ))
@@ -365,7 +365,7 @@ fn a_released_lesson_plays_and_writes_scripts_of_version_1() {
     let outcomes = lesson.play().unwrap();
     lesson.confirm(&outcomes).unwrap();
     let mut script = outcomes[0].script.clone();
-    assert_eq!(script["version"], 1);
+    assert_eq!(script["version"], 5);
     script["version"] = 6.into();
     assert_eq!(Run::open(&script).err().unwrap().place, "version");
 }

@@ -60,18 +60,17 @@ test('a scenario comes back whole from its link and from its file, and so does e
   }
 })
 
-test('versions 1 and 2 are read, and the releases can tell that version 4 is too new for them', () => {
+test('versions 1 and 2 are read, and the newest one is written', () => {
   for (const version of [1, 2])
     assert.deepEqual(decode(`${version}.${pack(JSON.stringify(KAFKA))}`).scenario, scenarioOf(KAFKA))
-  // The releases call any other text damaged.
-  assert.match(encode(scenarioOf(ALL)), /^4\.[A-Za-z0-9_-]+$/)
+  assert.match(encode(scenarioOf(ALL)), /^6\.[A-Za-z0-9_-]+$/)
 })
 
-test('a setup has version 6 only if it has a handler, which can hide nothing', () => {
+test('a setup keeps its handler, which can hide nothing', () => {
   const setupWith = (handler) => scenarioOf({ services: [{ name: 'a', inputs: [{ name: 'x' }], handler }] })
-  for (const [handler, version] of Object.entries({ ' ': 4, 'state.n = 1\n\t// 한글': 6 })) {
-    assert.ok(encode(setupWith(handler)).startsWith(`${version}.`))
-    assert.equal(JSON.parse(fileOf(setupWith(handler))).version, version)
+  for (const handler of [' ', 'state.n = 1\n\t// 한글']) {
+    assert.ok(encode(setupWith(handler)).startsWith('6.'))
+    assert.equal(JSON.parse(fileOf(setupWith(handler))).version, 6)
     assert.equal(decode(encode(setupWith(handler))).scenario.services[0].handler, handler.trim() || undefined)
   }
   for (const hidden of '\u2028\u202e\r') assert.throws(() => setupWith(`// a${hidden}run()`), /invisible/)
@@ -82,20 +81,20 @@ test('a handler of version 5 is still read', () => {
   assert.deepEqual(decode(seal(JSON.stringify(json), 5)).scenario, scenarioOf(json))
 })
 
-test('only version 5 fills in a routing key, and older setups still send theirs as it is', () => {
+test('a routing key is filled in from version 5 on, and older setups still send theirs as it is', () => {
   const routingKey = '{a|b}.{n}'
   const services = [{ name: 'a', outputs: [{ kind: 'exchange', name: 'x', routingKey }] }]
   const json = { brokers: 1, rabbitmq: [{ services }] }
   const sent = ({ scenario }) => fill(scenario.rabbitmq[0].services[0].outputs[0].routingKey, 2)
-  assert.match(encode(scenarioOf(json)), /^5\./)
+  assert.equal(sent(decode(seal(JSON.stringify(json), 5))), 'b.2')
   assert.equal(sent(decode(encode(scenarioOf(json)))), 'b.2')
   const file = fileOf(scenarioOf(json))
   assert.equal(sent(parseFile(file)), 'b.2')
   const producers = [{ name: 'a', message: { exchange: 'x', key: routingKey, text: 'hi' } }]
   for (const old of [
-    decode(linkOf(json)),
+    decode(seal(JSON.stringify(json), 4)),
     decode(seal(JSON.stringify({ brokers: 1, rabbitmq: [{ producers }] }), 3)),
-    parseFile(file.replace('"version": 5', '"version": 4')),
+    parseFile(file.replace('"version": 6', '"version": 4')),
   ])
     assert.deepEqual([sent(old), sent(decode(encode(old.scenario)))], [routingKey, routingKey])
 })
@@ -184,7 +183,7 @@ test('a bad link or file is refused with its reason and its place', () => {
   const file = fileOf(scenarioOf(ALL))
   refuses(parseFile, file.slice(0, -9), /not a setup that tabmq saved/)
   refuses(parseFile, 'null', /not a setup that tabmq saved/)
-  refuses(parseFile, file.replace('"version": 4', '"version": 7'), /newer version of tabmq \(format 7\)/)
+  refuses(parseFile, file.replace('"version": 6', '"version": 7'), /newer version of tabmq \(format 7\)/)
   refuses(parseFile, file.padEnd(FILE_MAX + 1), /too large: the limit is 2 MB/)
 })
 

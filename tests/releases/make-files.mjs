@@ -146,7 +146,7 @@ async function ofCluster(page) {
   const topic = await readFile(await saved(page, '[data-do=export]'))
   const start = page.url()
   await page.goto('about:blank')
-  await page.goto(start.replace(/#.*/, `#/share?scenario=${seal(JSON.stringify(SCENARIO))}`))
+  await page.goto(start.replace(/#.*/, `#/share?scenario=${seal(JSON.stringify(SCENARIO), 4)}`))
   await linkIsOpen(page)
   // Play stores the queues' colours when it draws them.
   await page.waitForSelector('[data-node="queue:billing"]')

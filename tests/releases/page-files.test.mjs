@@ -14,7 +14,17 @@ import { wording } from '../support/catalogues.mjs'
  * The shapes of versions that no release has written. With a release, its files take their place.
  * @type {Record<string, (known: Map<string, string[]>) => string[]>}
  */
-const UNRELEASED = {}
+const UNRELEASED = {
+  // These are written in their newest version, with the parts that they had in an earlier one.
+  'lesson.json 6': (known) => known.get('lesson.json 2'),
+  'lesson.link 6': (known) => known.get('lesson.link 2'),
+  'tabmq.draft 1.6': (known) => known.get('tabmq.draft 1.2'),
+  'script.json 5': (known) => known.get('script.json 1'),
+  'script.link 5': (known) => known.get('script.link 1'),
+  'scenario.link 6': (known) => known.get('scenario.link 4'),
+  'setup.json 6': (known) => known.get('setup.json 4'),
+  'tabmq.lesson.acks-1 1.2': (known) => known.get('tabmq.lesson.acks-1 1.1').filter((part) => !part.includes('goals')),
+}
 
 /**
  * The place and type of each part of a JSON value.

@@ -199,7 +199,7 @@ fn the_comparison_finds_the_same_with_each_seed() {
             );
         }
         let versions = Vec::from_iter(outcomes.iter().map(|outcome| &outcome.script["version"]));
-        assert_eq!(versions, [1, 4, 3]);
+        assert_eq!(versions, [5, 5, 5]);
     }
 }
 

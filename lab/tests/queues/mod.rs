@@ -192,7 +192,7 @@ fn a_full_queue_passes_its_oldest_message_on_and_a_poison_message_is_rejected() 
 }
 
 #[test]
-fn only_files_with_queues_have_the_new_versions() {
+fn files_with_queues_need_their_versions() {
     let mut run = played(&script(), 1000);
     let before = run.digest();
     ask(
@@ -201,7 +201,7 @@ fn only_files_with_queues_have_the_new_versions() {
         json!({ "command": { "do": "queue", "queue": "printing" } }),
     );
     let mut written = ask(&mut run, "script", json!({}));
-    assert_eq!(written["version"], 2);
+    assert_eq!(written["version"], 5);
     written["version"] = 1.into();
     assert_eq!(Run::open(&written).err().unwrap().place, "version");
     ask(&mut run, "remove", json!({ "index": 3 }));
@@ -211,7 +211,7 @@ fn only_files_with_queues_have_the_new_versions() {
             ask(&mut run, "script", json!({}))["version"].take(),
             run.digest()
         ),
-        (json!(1), before)
+        (json!(5), before)
     );
 
     for (id, pointer, value, expected) in [

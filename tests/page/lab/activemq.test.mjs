@@ -124,14 +124,14 @@ test('senders and receivers in free play and in the editor', async (t) => {
     await replays(page)
   })
 
-  await t.test('a copy of the last lesson keeps its version and its table, which follows the changed run', async () => {
+  await t.test('a copy of the last lesson keeps its table, which follows the changed run', async () => {
     await visit(page, '#/lessons/edit?from=which-one')
     const sender = (await lessonOf('which-one')).steps[0].commands.findIndex((command) => command.do === 'sender')
     await page.click('[data-place="steps[0]"] > summary')
     await page.locator('[data-place="steps[0]"] [data-do=edit]').nth(sender).click()
     await enter(page, 'grouped', 'false')
     const { version, comparison } = JSON.parse(await readFile(await saved(page, '[data-do=save]'), 'utf8'))
-    assert.deepEqual([version, comparison.length], [5, 4])
+    assert.deepEqual([version, comparison.length], [6, 4])
     await page.reload()
     await page.click('[data-do=try]')
     for (const step of [0, 1, 2]) {

@@ -203,7 +203,7 @@ test('the editor takes a released lesson, and its switches choose the layers', a
   await page.click('[data-place="steps[1]"] [data-layer=offsets]')
   assert.deepEqual(await violations(page), [])
   const file = JSON.parse(readFileSync(await saved(page, '[data-do=save]'), 'utf8'))
-  assert.deepEqual([file.version, file.goals, file.steps[1]], [2, goals, { ...steps[1], layers: ['offsets'] }])
+  assert.deepEqual([file.version, file.goals, file.steps[1]], [6, goals, { ...steps[1], layers: ['offsets'] }])
 
   await page.reload()
   await page.click('[data-do=try]')

@@ -103,13 +103,13 @@ test('queues in free play and in the editor', async (t) => {
     await page.waitForSelector('[data-node="queue:queue-1"]')
   })
 
-  await t.test('a copy of a lesson is changed, keeps its version, and is there after a reload', async () => {
+  await t.test('a copy of a lesson is changed, saved in the newest version, and is there after a reload', async () => {
     await visit(page, '#/lessons/edit?from=prefetch')
     await page.click('[data-place="steps[0]"] > summary')
     await page.locator('[data-place="steps[0]"] [data-do=edit]').last().click()
     await enter(page, 'workMs', '1800')
     const { version, steps } = JSON.parse(await readFile(await saved(page, '[data-do=save]'), 'utf8'))
-    assert.deepEqual([version, steps[0].commands.at(-1).workMs], [3, 1800])
+    assert.deepEqual([version, steps[0].commands.at(-1).workMs], [6, 1800])
     await page.reload()
     await page.click('[data-do=try]')
     await page.waitForSelector('.lesson .qp-consumer')

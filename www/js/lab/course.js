@@ -83,12 +83,11 @@ export async function fetchLesson(id) {
 /**
  * @typedef {object} Progress
  * @property {(number | null)[]} predictions the chosen answer for each run
- * @property {number[]} goals not shown, but written because earlier releases ignore a progress without it
  * @property {number[]} verdicts the runs that were seen to their end
  */
 
 /** @returns {Progress} */
-export const noProgress = () => ({ predictions: [], goals: [], verdicts: [] })
+export const noProgress = () => ({ predictions: [], verdicts: [] })
 
 /**
  * @param {string} id
@@ -96,8 +95,8 @@ export const noProgress = () => ({ predictions: [], goals: [], verdicts: [] })
  */
 export function progressOf(id) {
   try {
-    const { predictions, goals, verdicts } = JSON.parse(stored(`lesson.${id}`) ?? '')
-    return [predictions, goals, verdicts].every(Array.isArray) ? { predictions, goals, verdicts } : noProgress()
+    const { predictions, verdicts } = JSON.parse(stored(`lesson.${id}`) ?? '')
+    return [predictions, verdicts].every(Array.isArray) ? { predictions, verdicts } : noProgress()
   } catch {
     return noProgress()
   }

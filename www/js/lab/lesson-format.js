@@ -1,4 +1,5 @@
 // Reads a lesson of any version: its layers, and its texts with their blanks filled in.
+import { NEWEST_VERSION } from '../formats/lesson-version.js'
 import { lang, number, t } from '../i18n/index.js'
 
 /**
@@ -6,15 +7,7 @@ import { lang, number, t } from '../i18n/index.js'
  * @typedef {import('./lesson-types.js').Layer} Layer
  */
 
-/** The version that the editor writes. */
-export const LESSON_VERSION = 2
-/** The version of a lesson with commands about queues, which earlier builds must refuse. */
-export const QUEUES_VERSION = 3
-/** The version of a lesson about JMS, or with a comparison. */
-export const JMS_VERSION = 4
-/** The version of a lesson with a single active consumer, a comparison's `settings`, or `advice`. */
-export const ADVICE_VERSION = 5
-export { NEWEST_VERSION } from '../formats/lesson-version.js'
+export { NEWEST_VERSION }
 /** @type {Layer[]} */
 export const LAYERS = ['offsets', 'keys', 'copies', 'replicas', 'watermark', 'commits', 'quorum', 'acks', 'segments']
 /** The engine sends one range more if there are further ones (lab/src/figures.rs). */
@@ -31,10 +24,11 @@ export const said = (text) => text[lang()] || text.en || Object.values(text).fin
  * @param {Lesson} lesson
  * @returns {Lesson}
  */
-export const upgraded = (lesson) =>
-  lesson.version === 1
-    ? { ...lesson, version: LESSON_VERSION, layers: LAYERS.filter((layer) => layer !== 'copies') }
-    : lesson
+export const upgraded = (lesson) => ({
+  ...lesson,
+  version: NEWEST_VERSION,
+  ...(lesson.version === 1 && { layers: LAYERS.filter((layer) => layer !== 'copies') }),
+})
 
 /**
  * @param {Lesson} lesson

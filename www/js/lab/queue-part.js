@@ -1,5 +1,5 @@
 // The Lab's part about queues. It is loaded when a run, a lesson or a draft first has them.
-import { NEWEST_VERSION, QUEUES_VERSION } from './lesson-format.js'
+import { FIGURES } from './queues/commands.js'
 
 /** @typedef {typeof import('../views/lab/queues/index.js')} QueuePart */
 
@@ -30,15 +30,35 @@ export async function loadQueuePart() {
 export const hasQueues = ({ commands }) => commands.some((command) => OF_QUEUES.test(command.do))
 
 /**
+ * The values that a part of a lesson has in its runs.
+ * @template T
+ * @param {T} part
+ * @returns {T[]}
+ */
+const inEachRun = (part) => Object(part).byRun ?? [part]
+
+/**
+ * True if any run of a lesson has a command about queues, or the lesson shows or checks a figure of theirs.
+ * @param {import('./lesson-types.js').Lesson} lesson
+ */
+export function isAboutQueues({ steps, answers, goals = [], figures = [] }) {
+  const commands = steps.flatMap(({ commands = [] }) => commands).flatMap(inEachRun)
+  if (commands.flatMap((command) => inEachRun(command.do)).some((name) => OF_QUEUES.test(name))) return true
+
+  const checks = [...answers, ...goals].map(({ check }) => check)
+  return [...figures, ...checks].some((text) => FIGURES.includes(text.split(/\W/)[0]))
+}
+
+/**
  * Loads the part if a lesson needs it.
  * @param {string} lesson its JSON, which may be wrong
  */
 export async function loadQueuePartFor(lesson) {
-  let version
+  let isNeeded = false
   try {
-    version = JSON.parse(lesson).version
+    isNeeded = isAboutQueues(JSON.parse(lesson))
   } catch {
     // The engine says what is wrong.
   }
-  if (version >= QUEUES_VERSION && version <= NEWEST_VERSION) await loadQueuePart()
+  if (isNeeded) await loadQueuePart()
 }

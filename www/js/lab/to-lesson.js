@@ -1,5 +1,6 @@
 // A run as the first draft of a lesson, which plays as it is.
 import { addTexts, lang, t } from '../i18n/index.js'
+import { NEWEST_VERSION } from './lesson-format.js'
 import { hasQueues } from './queue-part.js'
 
 await addTexts('lab-setup')
@@ -15,7 +16,7 @@ const LESSON_MIN_MS = 6000
  * @param {import('./types.js').RunSnapshot} snapshot
  */
 export async function lessonOf(session, { script, clock }) {
-  const { version, seed, cluster, commands } = script
+  const { seed, cluster, commands } = script
   const end = Math.min(Math.max(clock.now + (clock.limit ? -10 : 1), LESSON_MIN_MS), LESSON_MAX_MS)
   const length = Math.max(2, Math.ceil(end / STEP_MAX_MS))
   const ms = Math.ceil(end / length)
@@ -31,8 +32,10 @@ export async function lessonOf(session, { script, clock }) {
     ),
   }))
   return {
-    // Each version of scripts came with the next higher one of lessons.
-    ...{ version: version + 1, seed, cluster, steps },
+    version: NEWEST_VERSION,
+    seed,
+    cluster,
+    steps,
     ...Object.fromEntries(['title', 'summary', 'question', 'reason'].map((name) => [name, text(name)])),
     answers: [
       { text: text('no'), check: `${figure} == 0` },

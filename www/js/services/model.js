@@ -118,13 +118,7 @@ export function fill(template, n, body = '{body}') {
 export const hasBlanks = ({ routingKey = '' }) => fill(routingKey, 1) !== routingKey
 
 /**
- * True if 0.5.0 would send something else for it, so that it is stored in a newer format.
- * @param {Service} service
- */
-export const needsNewFormat = ({ handler, outputs }) => Boolean(handler) || outputs.some(hasBlanks)
-
-/**
- * A template with which a source sends this text, in every release that has templates. There is no escape, so a choice
+ * A template with which a source sends this text. There is no escape, so a choice
  * between equal letters breaks each blank up: `{a|b}` becomes `{{a|a}|b}`.
  * @param {string} text
  * @param {string[]} kept the blanks that stay

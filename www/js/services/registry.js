@@ -9,7 +9,7 @@ import { LIMITS, flag, list, name, record, text } from './checks.js'
 import { RETRY_MS } from './database.js'
 import { allowHandlers } from './handler.js'
 import { keepRoutingKeys } from './legacy.js'
-import { isLight, isSource, needsNewFormat } from './model.js'
+import { isLight, isSource } from './model.js'
 import { SourceNumbers } from './source-numbers.js'
 import { ServiceStorage, WITH_HANDLER_DATA } from './storage.js'
 import { System } from './system.js'
@@ -297,14 +297,6 @@ export class Registry extends Notifier {
         }
       }),
     )
-    const version = Math.max(2, ...services.map(({ service }) => versionFor(service)))
-    return { version, services, ...this.extras }
+    return { version: WITH_HANDLER_DATA, services, ...this.extras }
   }
 }
-
-/**
- * The lowest version that can hold a service, so that older releases open as much as they can. Version 1 had consumers
- * and producers.
- * @param {Service} service
- */
-const versionFor = (service) => (service.handler ? WITH_HANDLER_DATA : needsNewFormat(service) ? 3 : 2)

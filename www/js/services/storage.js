@@ -29,7 +29,7 @@ import { ServiceDatabase } from './database.js'
  * @property {Entry[]} services
  */
 
-/** The versions of a list with handlers. The first has their data in its entries. */
+/** The versions of a list: in sessionStorage with the handlers' data in its entries, and in localStorage without. */
 export const WITH_HANDLER_DATA = 4
 const DATA_IN_DATABASE = 5
 const LIST_KEY = ['list']
@@ -85,7 +85,7 @@ export class ServiceStorage {
 
     const list = this.#newerOf(local, copyIn(this.#rows))
     this.#revision = Number(list?.revision) || 0
-    this.#hasHandlers = Number(list?.version) >= WITH_HANDLER_DATA
+    this.#hasHandlers = containsHandler(list)
     this.#isMigrating = list?.version === WITH_HANDLER_DATA
     if (list?.version !== DATA_IN_DATABASE || !Array.isArray(list.services)) return list
 
@@ -126,7 +126,7 @@ export class ServiceStorage {
   async rewrite() {
     const snapshot = this.#snapshot()
     if (!snapshot) return
-    const hasHandlers = snapshot.version === WITH_HANDLER_DATA
+    const hasHandlers = containsHandler(snapshot)
     this.#isMigrating &&= hasHandlers
     if (!hasHandlers && !this.#rows.length) return
     this.#rows = []
@@ -151,7 +151,7 @@ export class ServiceStorage {
     if (!this.saved.isShared) return this.saved.write(snapshot)
 
     const list = this.#nextList(snapshot)
-    const hasHandlers = list.version === DATA_IN_DATABASE
+    const hasHandlers = containsHandler(list)
     if (hasHandlers) this.#database.write([this.#copyOf(list)])
     else if (this.#hasHandlers) this.#database.write([{ prefix: LIST_KEY }])
     this.#hasHandlers = hasHandlers
@@ -216,16 +216,19 @@ export class ServiceStorage {
    * @param {Snapshot} snapshot
    */
   #nextList(snapshot) {
-    const hasHandlers = snapshot.version === WITH_HANDLER_DATA
-    if (hasHandlers || this.#revision) this.#revision++
+    if (containsHandler(snapshot) || this.#revision) this.#revision++
     return {
       ...snapshot,
-      version: hasHandlers ? DATA_IN_DATABASE : snapshot.version,
+      version: DATA_IN_DATABASE,
       services: snapshot.services.map((entry) => ({ ...entry, state: undefined, outbox: undefined })),
       revision: this.#revision || undefined,
     }
   }
 }
+
+/** @param {{ services?: unknown } | null} list which may be damaged */
+const containsHandler = (list) =>
+  Array.isArray(list?.services) && list.services.some((entry) => entry?.service?.handler)
 
 /**
  * The database's copy of the list, if it has one.

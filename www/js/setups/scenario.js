@@ -9,7 +9,7 @@
 // RabbitMQ's Play shows the virtual host of the first setup. The setups are those of queues/types.d.ts. Up to version 3, there
 // were other kinds of clients instead of services, which services/legacy.js reads.
 //
-// Services and Kafka's lists leave out default values. A link has `4.` (the version, or a later one if a service needs it),
+// Services and Kafka's lists leave out default values. A link has the version and a dot,
 // the JSON deflated in base64url, and a checksum of that, which versions 1 and 2 lack. It comes after `#`, so that no server
 // sees it. A file has the JSON with `format` and `version`.
 import { isLong, parseExact } from '../formats/exact-json.js'
@@ -17,16 +17,13 @@ import { pack, unpack } from '../formats/packed-text.js'
 import { checkSetup } from '../queues/setup-check.js'
 import { briefService, checkServices } from '../services/check.js'
 import { KAFKA_LISTS, fromKafkaClients, keepRoutingKeys } from '../services/legacy.js'
-import { hasBlanks } from '../services/model.js'
 import { BROKERS_MAX } from '../state/clusters.js'
 import { isReservedTopic } from '../state/internal-topics.js'
 import { SETUP_FILE } from '../state/visits.js'
 
-/** Earlier releases would ignore the delays and headers of a handler, and its text can't tell whether it has any. */
 const VERSION = 6
 /** The first that fills in routing keys. */
 const BLANKS_VERSION = 5
-const USUAL_VERSION = 4
 const FIRST_FILE_VERSION = 3
 /** Maximum length of the text in a link that the page makes. Chats and mail programs cut longer addresses. */
 export const TEXT_MAX = 8000
@@ -84,12 +81,6 @@ const servicesIn = ({ services, rabbitmq, activemq }) =>
 /** @param {Scenario} scenario */
 export const withHandlers = (scenario) => servicesIn(scenario).filter(({ handler }) => handler)
 
-/** @param {Scenario} scenario */
-function versionOf(scenario) {
-  if (withHandlers(scenario).length) return VERSION
-  return servicesIn(scenario).some(({ outputs }) => outputs.some(hasBlanks)) ? BLANKS_VERSION : USUAL_VERSION
-}
-
 /** A scenario without Kafka's default values. @param {Scenario} scenario */
 function briefly(scenario) {
   /** @type {Record<string, any>} */
@@ -124,7 +115,7 @@ function checksum(text) {
 }
 
 /** The text of a link with this JSON. @param {string} json */
-export function seal(json, version = USUAL_VERSION) {
+export function seal(json, version = VERSION) {
   const packed = pack(json)
   return `${version}.${packed}${checksum(packed)}`
 }
@@ -132,7 +123,7 @@ export function seal(json, version = USUAL_VERSION) {
 /** Encodes a scenario for a link. @param {Scenario} scenario */
 export function encode(scenario) {
   const json = JSON.stringify(briefly(scenario))
-  const text = seal(json, versionOf(scenario))
+  const text = seal(json)
   if (text.length > TEXT_MAX) throw new ScenarioError('long', '', text.length)
   // A link that nobody could open is refused here.
   decode(text)
@@ -141,7 +132,7 @@ export function encode(scenario) {
 
 /** The text of a file, for a scenario of any length. @param {Scenario} scenario */
 export function fileOf(scenario) {
-  const text = `${JSON.stringify({ format: SETUP_FILE.format, version: versionOf(scenario), ...briefly(scenario) }, null, 1)}\n`
+  const text = `${JSON.stringify({ format: SETUP_FILE.format, version: VERSION, ...briefly(scenario) }, null, 1)}\n`
   parseFile(text)
   return text
 }

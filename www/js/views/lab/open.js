@@ -56,7 +56,7 @@ export async function openInLab(scenario) {
 }
 
 /**
- * Plays all commands, since only the engine judges configs and selectors. Returns the script in its lowest version.
+ * Plays all commands, since only the engine judges configs and selectors. Returns the script as the engine writes it.
  * @param {import('../../lab/types.js').Script} given
  */
 async function validated(given) {

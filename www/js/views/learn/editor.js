@@ -8,11 +8,10 @@ import { copy } from '../../kit/parts.js'
 import { hasUrl, navigate } from '../../kit/router.js'
 import { store, stored } from '../../kit/settings.js'
 import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
-import { isService } from '../../lab/commands.js'
 import { fetchLesson } from '../../lab/course.js'
 import { ScriptError } from '../../lab/engine.js'
-import { ADVICE_VERSION, JMS_VERSION, LESSON_VERSION, NEWEST_VERSION, upgraded } from '../../lab/lesson-format.js'
-import { loadQueuePartFor, queuePart } from '../../lab/queue-part.js'
+import { upgraded } from '../../lab/lesson-format.js'
+import { loadQueuePartFor } from '../../lab/queue-part.js'
 import { Part } from '../lab/part.js'
 import { errorNote } from '../lab/words.js'
 import { Fields } from './draft.js'
@@ -55,7 +54,6 @@ class Editor extends Part {
       </button>`
     const take = (/** @type {File} */ file) => this.#attempt(async () => this.#adopt(await textOf(file)))
     const edited = () => {
-      if (this.#draft) this.#draft.version = versionOf(this.#draft)
       store('draft', JSON.stringify(this.#draft))
       this.requestUpdate()
     }
@@ -150,17 +148,6 @@ class Editor extends Part {
   }
 }
 customElements.define('tabmq-lesson-editor', Editor)
-
-/**
- * The earliest version that can hold a draft.
- * @param {import('../../lab/lesson-types.js').Lesson} draft
- */
-function versionOf(draft) {
-  if (draft.steps.some(({ commands }) => commands?.some(isService))) return NEWEST_VERSION
-  if (draft.runs.some(({ advice }) => advice) || draft.comparison?.some(({ settings }) => settings))
-    return ADVICE_VERSION
-  return Math.max(draft.comparison ? JMS_VERSION : LESSON_VERSION, queuePart?.versionOf(draft) ?? LESSON_VERSION)
-}
 
 /** @param {string} address */
 function copyLink(address) {

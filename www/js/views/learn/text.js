@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { term, withTerms } from '../../kit/terms.js'
-import { QUEUES_VERSION } from '../../lab/lesson-format.js'
+import { isAboutQueues } from '../../lab/queue-part.js'
 import { laneClass } from '../picture/names.js'
 
 /** @typedef {import('../../lab/lesson-types.js').Lesson} Lesson */
@@ -40,7 +40,7 @@ export class Texts {
    */
   #words = new Set()
 
-  #version
+  #isAboutQueues
   #pattern
 
   /**
@@ -48,8 +48,8 @@ export class Texts {
    * @param {import('../../lab/types.js').Script} script the script of the run that is shown
    * @param {Map<string, string>} colours the classes that the picture of queues has given to its names
    */
-  constructor({ version }, { commands }, colours) {
-    this.#version = version
+  constructor(lesson, { commands }, colours) {
+    this.#isAboutQueues = isAboutQueues(lesson)
     const add = (/** @type {string | undefined} */ name, kind = '') => {
       if (!name || (this.#classes.has(name) && !kind)) return
       this.#classes.set(name, kind)
@@ -85,7 +85,7 @@ export class Texts {
    * @param {string} text
    */
   explained(text) {
-    return this.#withNames(text, this.#version < QUEUES_VERSION ? (rest) => withTerms(rest).flat() : withMarkedTerms)
+    return this.#withNames(text, this.#isAboutQueues ? withMarkedTerms : (rest) => withTerms(rest).flat())
   }
 
   #addPlaces() {

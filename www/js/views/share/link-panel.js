@@ -213,7 +213,6 @@ class LinkPanel extends View {
     const layers = broker() === 'kafka' || this.#includesOthers ? layersQuery(played.layers) : ''
     if (program !== undefined)
       await this.#job.run(t('share.making'), async () => copyAddress(addressOfProgram(program)))
-    // Every release looks for a scenario at `#/share`, so an older one can say that it is too old.
     else await this.#withScenario((scenario) => copyAddress(`#/share?${view}${layers}scenario=${encode(scenario)}`))
 
     if (this.#link && !isCopied) this.#job.say(t('share.notCopied'))

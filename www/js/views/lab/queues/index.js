@@ -2,7 +2,6 @@
 import { addTexts } from '../../../i18n/index.js'
 import { stylesReady, useStyles } from '../../../kit/styles.js'
 import { FIGURES, SUBJECTS } from '../../../lab/commands.js'
-import { ADVICE_VERSION, JMS_VERSION, LESSON_VERSION, QUEUES_VERSION } from '../../../lab/lesson-format.js'
 import * as own from '../../../lab/queues/commands.js'
 
 export { details } from './details.js'
@@ -13,22 +12,8 @@ export { stepWords } from './words.js'
 useStyles('./queues.css', import.meta.url)
 await Promise.all([addTexts('queues-lab'), addTexts('queues-course'), stylesReady()])
 
-const ofJms = own.SUBJECTS.jms.split(' ')
-const ofAmqp = own.SUBJECTS.queues.split(' ')
 Object.assign(SUBJECTS, own.SUBJECTS)
 FIGURES.push(...own.FIGURES)
-
-/**
- * The earliest version that can hold a lesson's commands and figures.
- * @param {import('../../../lab/lesson-types.js').Lesson} lesson
- */
-export function versionOf(lesson) {
-  const commands = lesson.steps.flatMap(({ commands = [] }) => commands)
-  if (commands.some((command) => command.singleActiveConsumer !== undefined)) return ADVICE_VERSION
-  const names = commands.map((command) => command.do)
-  if (names.some((name) => ofJms.includes(name)) || JSON.stringify(lesson).includes('keyOvertaken')) return JMS_VERSION
-  return names.some((name) => ofAmqp.includes(name)) ? QUEUES_VERSION : LESSON_VERSION
-}
 
 /** With this run free play begins. */
 export const FIRST_RUN = JSON.stringify({
