@@ -188,32 +188,36 @@ test('advanceTime', { timeout: 180_000 }, async (t) => {
     assert.deepEqual(starts, ['0', '1'])
   })
 
-  await part('it uses up no fault, and none makes it fail', async (channel) => {
-    await channel.assertQueue('done')
-    await waitIn(channel, 'wait', HOUR, 'done')
-    await send(channel, 'wait', 'x')
-    await sendTo(cluster.kafka().producer(), 'orders', 'x')
-    const apis = ['Metadata', 'ListOffsets', 'DescribeConfigs', 'DeleteRecords', 'Produce']
-    const faults = apis.map((api) => cluster.injectFault({ api, error: 'UNKNOWN_SERVER_ERROR', count: 'always' }))
-
-    await cluster.advanceTime(8 * DAY)
-    const hits = faults.flatMap((fault) =>
-      fault.status().hits.map((hit) => ({ api: apis[faults.indexOf(fault)], ...hit })),
-    )
-    cluster.clearFaults()
-    // The queue server also lists the topics by itself, before and after the call.
-    assert.deepEqual(
-      hits.filter(({ api, clientId }) => api === 'Produce' || !/^tabmq-(streams|queues)$/.test(clientId)),
-      [],
-    )
-    assert.deepEqual([await bodiesOf(channel, 'done'), await recordsIn(cluster, 'orders')], [['x'], 0])
-  })
-
   await part('bad input is refused', async () => {
     for (const ms of [undefined, -1, 1.5, '1', Infinity])
       await assert.rejects(cluster.advanceTime(ms), /ms: must be a whole/)
     await assert.rejects(cluster.advanceTime(1, { signal: AbortSignal.abort() }), { name: 'AbortError' })
   })
+})
+
+// Idle clients refresh their metadata every ten seconds, so this cluster has none that could use up a fault.
+test('advanceTime uses up no fault, and none makes it fail', { timeout: 60_000 }, async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const { channel } = await client(t, (await cluster.listen({ amqpPort: 0 })).amqpUrl)
+  await channel.assertQueue('done')
+  await channel.assertQueue('wait', { messageTtl: HOUR, deadLetterExchange: '', deadLetterRoutingKey: 'done' })
+  channel.sendToQueue('wait', Buffer.from('x'), { persistent: true })
+  await channel.waitForConfirms()
+  const producer = cluster.kafka().producer()
+  await sendTo(producer, 'orders', 'x')
+  await producer.disconnect()
+  const apis = ['Metadata', 'ListOffsets', 'DescribeConfigs', 'DeleteRecords', 'Produce']
+  const faults = apis.map((api) => cluster.injectFault({ api, error: 'UNKNOWN_SERVER_ERROR', count: 'always' }))
+
+  await cluster.advanceTime(8 * DAY)
+  const hits = faults.flatMap((fault, at) => fault.status().hits.map((hit) => ({ api: apis[at], ...hit })))
+  cluster.clearFaults()
+  // The queue server also lists the topics by itself, before and after the call.
+  assert.deepEqual(
+    hits.filter(({ api, clientId }) => api === 'Produce' || !/^tabmq-(streams|queues)$/.test(clientId)),
+    [],
+  )
+  assert.deepEqual([await bodiesOf(channel, 'done'), await recordsIn(cluster, 'orders')], [['x'], 0])
 })
 
 test('retention applies to many replicated topics, of which one is being deleted', { timeout: 120_000 }, async (t) => {
