@@ -10,8 +10,9 @@ export interface BlindSpot {
    * - `earlyAck`: the consumer's library by default acknowledges or commits before the work is done.
    * - `noGroup`: a Kafka consumer has no group, and is not one of this cluster object's own.
    * - `unknownTopic`: a Kafka consumer may subscribe to a topic that did not exist when it began.
+   * - `unfinished` is never reported, because a wait times out for work that is left.
    */
-  kind: 'autoAck' | 'earlyAck' | 'noGroup' | 'unknownTopic'
+  kind: 'autoAck' | 'earlyAck' | 'noGroup' | 'unknownTopic' | 'unfinished'
   /** Names the client, and the setting or option that helps. */
   message: string
   /** Kafka's client id, or the name of the connection. Empty if the client has none. */
@@ -44,7 +45,7 @@ export interface DrainedOptions {
   except?: ConsumerSelector[]
   /**
    * Consumers that acknowledge or commit only after their work, although their library's default differs. A `clientId`
-   * also says that this client is a consumer of the group whose offsets it uses without joining.
+   * also says that the fetches with this id are the group's, if the client does not join or chooses its own offsets.
    */
   trust?: ConsumerSelector[]
   /**
