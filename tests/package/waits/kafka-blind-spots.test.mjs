@@ -293,6 +293,28 @@ test("a reader's fetches are not taken for those of a member with its client id"
   await cluster.waitFor({ group: 'billing' })
 })
 
+test("another library's fetches are not taken for those of a member that has yet to ask for its offsets", async (t) => {
+  const { cluster, brokers } = await withOrders(t)
+  const fault = cluster.injectFault({ api: 'OffsetFetch', error: 'COORDINATOR_LOAD_IN_PROGRESS', count: 'always' })
+  await join(t, brokers, 'billing', { clientId: 'shop' })
+  await fault.fired()
+
+  // kafkajs has no consumer without a group, so this uses its connections.
+  const kafka = kafkajs(brokers, { clientId: 'shop' })
+  const create = Object.getOwnPropertySymbols(kafka).find(({ description }) => description?.endsWith('createCluster'))
+  const reader = kafka[/** @type {symbol} */ (create)]({})
+  defer(t, () => reader.disconnect())
+  await reader.connect()
+  await reader.addTargetTopic('orders')
+  const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: '0', maxBytes: 1000 }] }]
+  await (await reader.findBroker({ nodeId: 1 })).fetch({ maxWaitTime: 1, topics })
+
+  await outlasts((limit) => cluster.waitFor({ group: 'billing', ...limit }), /not yet asked where to begin.* trust: \[{ clientId: 'shop' }\]/)
+  await cluster.waitFor({ group: 'billing', trust: [{ clientId: 'shop' }] })
+  fault.clear()
+  await cluster.waitFor({ group: 'billing' })
+})
+
 test("the timeout for an outbox's records gives no advice about commits", async (t) => {
   const { cluster, send } = await withOrders(t)
   t.mock.method(console, 'error', () => {})

@@ -1,6 +1,7 @@
 // A wait for queues is right, or it rejects.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, open, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
@@ -110,6 +111,46 @@ test('the timeout names a job whose handler has not finished', async (t) => {
   await cluster.drained()
 })
 
+test('a job is unfinished even if the queue server has never seen its worker, unless it is delayed or has failed', async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  t.mock.method(console, 'error', () => {})
+  const queues = await openQueues(cluster)
+  const jobs = await openJobs(queues, 'mail')
+  await jobs.work(() => {}).close()
+  await jobs.add('later', { delay: 3_600_000 })
+  await jobs.add('bad', { attempts: 1 })
+  await queues.kill()
+  await queues.start()
+
+  await outlasts((limit) => cluster.drained(limit), /'jobs.mail' has 1 ready .* except: \[{ queue: 'jobs.mail' }\]$/)
+  await cluster.drained({ except: [{ queue: 'jobs.mail' }] })
+  jobs.work(() => Promise.reject(new Error('No such address')))
+  await cluster.drained()
+  const { waiting, delayed, failed } = await jobs.counts()
+  assert.deepEqual({ waiting, delayed, failed }, { waiting: 0, delayed: 1, failed: 1 })
+})
+
+test("a queue of the app's own is not taken for a queue of jobs by its name", async (t) => {
+  const { cluster, sender } = await withMail(t)
+  await sender.assertQueue('jobs.dead')
+  await publish(sender, 'jobs.dead', ['a'])
+  await cluster.drained()
+})
+
+test('drained does not resolve while the queues that a cluster has stored are closed', async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  const queues = await openQueues(cluster)
+  await (await openJobs(queues, 'mail')).add('hello')
+  await queues.close()
+  await outlasts((limit) => cluster.drained(limit), /queues are not open.*openQueues/)
+
+  const got = []
+  const jobs = await openJobs(cluster, 'mail')
+  jobs.work(({ data }) => void got.push(data))
+  await cluster.drained()
+  assert.deepEqual(got, ['hello'])
+})
+
 test('drained waits for a handler that still runs after its job has timed out', async (t) => {
   const cluster = await open(t, ONE_BROKER)
   t.mock.method(console, 'error', () => {})
@@ -125,6 +166,38 @@ test('drained waits for a handler that still runs after its job has timed out', 
   await cluster.drained({ except: [{ queue: 'jobs.mail' }] })
   finish()
   await cluster.drained()
+})
+
+test('drained waits for a handler that its worker has given up on, until a reset', async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  t.mock.method(console, 'error', () => {})
+  const warn = t.mock.method(console, 'warn', () => {})
+  const jobs = await openJobs(cluster, 'mail')
+  jobs.work(() => new Promise(() => {}), { timeout: 10 })
+  await jobs.add('hello', { id: 'welcome-7', attempts: 1 })
+  await until('the worker has given up', () =>
+    warn.mock.calls.some((call) => /no longer waits/.test(call.arguments[0])),
+  )
+
+  await outlasts((limit) => cluster.drained(limit), /the handler of job 'welcome-7' has not/)
+  await cluster.reset({ keepDefinitions: true })
+  await cluster.drained()
+})
+
+test('drained waits for the timed-out handler of a worker that is closing', async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  t.mock.method(console, 'error', () => {})
+  const jobs = await openJobs(cluster, 'mail')
+  let finish
+  const finished = new Promise((resolve) => (finish = resolve))
+  const worker = jobs.work(() => finished, { timeout: 10 })
+  await jobs.add('hello', { id: 'welcome-7', attempts: 1 })
+  await until('the job has failed', async () => (await jobs.counts()).failed === 1)
+
+  const closed = worker.close()
+  await outlasts((limit) => cluster.drained(limit), /the handler of job 'welcome-7' has not/)
+  finish()
+  await Promise.all([closed, cluster.drained()])
 })
 
 test("a subscriber in RabbitMQ's STOMP dialect is left out by its header client-id", async (t) => {

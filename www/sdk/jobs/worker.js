@@ -67,7 +67,14 @@ export class JobWorker {
   /** @type {Set<string>} */
   #warnings = new Set()
   #unlisten
-  #forWaits = { abortedJobs: () => [...this.#running].filter(({ isAborted }) => isAborted).map(({ id }) => id) }
+
+  /**
+   * The attempts whose handlers have not settled since the last reset, even if the worker has stopped waiting for them.
+   * @type {Set<Attempt>}
+   */
+  #unsettled = new Set()
+
+  #forWaits = { abortedJobs: () => [...this.#unsettled].filter(({ isAborted }) => isAborted).map(({ id }) => id) }
 
   /**
    * @param {import('../messages.js').JobsLink} link
@@ -108,6 +115,7 @@ export class JobWorker {
     this.#unlisten = () => {
       for (const signal of signals) signal?.removeEventListener('abort', close)
       unwatchResets?.()
+      link.workers?.delete(this.#forWaits)
       this.#network.close()
       this.#page.close()
       this.#failures.close()
@@ -118,7 +126,6 @@ export class JobWorker {
   }
 
   close() {
-    this.#link.workers?.delete(this.#forWaits)
     this.#closing ??= new Promise((resolve) =>
       this.#running.size > 0 ? (this.#onIdle = () => resolve(null)) : resolve(null),
     )
@@ -173,6 +180,7 @@ export class JobWorker {
 
   /** The jobs are gone, so nothing waits for their handlers. */
   #onReset() {
+    this.#unsettled.clear()
     for (const attempt of this.#running) {
       attempt.isReset = true
       attempt.abort(new DOMException('The cluster was reset', 'AbortError'))
@@ -326,7 +334,9 @@ export class JobWorker {
     const progress = (/** @type {number} */ value) => checked(this.#link, () => attempt.progress(value))
     const job = attempt.withSignal({ id, data, attempt: attemptNumber, progress })
     const handler = this.#handler
+    this.#unsettled.add(attempt)
     const handling = outcomeOf(() => handler(job), this.#options.strictResponses)
+    void handling.then(() => this.#unsettled.delete(attempt))
     const outcome = await this.#withTimeouts(handling, attempt)
     await attempt.end()
     attempt.reportProgress()

@@ -1,10 +1,11 @@
 // The check of `drained`: have the consumers finished their work?
+import { JOURNAL_TOPIC } from '../base/index.js'
 import { MAY_COME_BACK } from './findings.js'
-import { checkLocalReaders, checkRemoteReaders } from './groupless.js'
+import { checkGroupless } from './groupless.js'
 import { checkGroup } from './members.js'
 import { checkNonMembers, checkStandaloneGroup } from './non-members.js'
 import { hasTarget, isSelected } from './options.js'
-import { checkAbortedJobs, checkQueue, hasHadReader, isExcepted, queueName } from './queues.js'
+import { checkAbortedJobs, checkQueue, isExcepted, jobQueuesAmong, queueName } from './queues.js'
 import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
 
 /** @import { Options } from './options.js' */
@@ -12,28 +13,19 @@ import { namedQueues, whyNoGroup, whyNoQueues } from './targets.js'
 /** @import { Poll } from './waits.js' */
 
 /**
- * The clients that run in the thread of the wait.
- * @typedef {object} LocalClients
- * @property {string[]} hosts their hosts, as the brokers see them
- * @property {ReturnType<typeof import('../kafka/index.js').localReaders>} readers
- * @property {import('../messages.js').JobWorkers} jobWorkers their queues count even while they are connecting
- */
-
-/**
- * What the options name must finish, even if it has no consumers. Without a name, only work that has a consumer counts.
+ * What the options name must finish, even if it has no consumers. Without a name, only jobs and the work that has a
+ * consumer count.
  * @param {Poll} poll
- * @param {LocalClients} local
  */
-export function checkDrained(poll, local) {
+export function checkDrained(poll) {
   const { options } = poll
-  checkAbortedJobs(poll, local.jobWorkers)
+  checkAbortedJobs(poll)
   if (options.group) return checkNamedGroup(poll, options.group)
   if (hasTarget(options)) return checkNamedQueues(poll)
 
   checkAllGroups(poll)
-  checkLocalReaders(poll, local)
-  checkRemoteReaders(poll, local)
-  checkAllQueues(poll, [...local.jobWorkers.values()])
+  checkGroupless(poll)
+  checkAllQueues(poll)
 }
 
 /**
@@ -84,28 +76,27 @@ function checkAllGroups(poll) {
   checkNonMembers(poll)
 }
 
-/**
- * @param {Poll} poll
- * @param {string[]} jobQueues
- */
-function checkAllQueues(poll, jobQueues) {
-  const { server, serverPendingReason, history, findings, options } = poll
+/** @param {Poll} poll */
+function checkAllQueues(poll) {
+  const { logs, server, serverPendingReason, history, findings, options } = poll
   if (serverPendingReason) return void findings.pending.push(serverPendingReason)
   if (!server) {
-    if (history.lastPollWithQueues >= poll.firstOfWait) findings.pending.push('the queues were closed during the wait')
+    if (logs.idOf(JOURNAL_TOPIC))
+      findings.pending.push('the queues are not open, and may have work: call openQueues or openJobs, or name a group')
     return
   }
 
   if (server.isBlocked) findings.pending.push('the queue server blocks publishers')
   else if (server.work.isMoving) findings.pending.push('the queue server is still routing or storing messages')
 
-  const withJobWorker = new Set(jobQueues.map((name) => queueName({ name })))
+  // A job counts without a worker, which may be connecting, or may have ended with an earlier queue server.
+  const jobQueues = jobQueuesAmong(server.work.queues)
   for (const queue of server.work.queues) {
     if (isExcepted(options, queue)) continue
 
     if (queue.consumers.length > 0) checkQueue(poll, queue)
-    else if (hasHadReader(queue) || withJobWorker.has(queueName(queue)) || history.hasLostReaders(queue))
-      checkQueue(poll, queue, MAY_COME_BACK)
+    else if (history.hasHadReader(queue)) checkQueue(poll, queue, MAY_COME_BACK)
+    else if (jobQueues.has(queue)) checkQueue(poll, queue, ', and no worker')
   }
 }
 

@@ -7,28 +7,28 @@ import { nonMembersOf } from './non-members.js'
 import { isSelected } from './options.js'
 import { lagReason, workByPartition } from './partitions.js'
 
-/** @import { LocalClients } from './drained.js' */
 /** @import { Poll } from './waits.js' */
 
-/**
- * The readers of the wait's handle, and of this thread's other handles and lent clients that the brokers have seen.
- * @param {Poll} poll
- * @param {{ host: string, readers: LocalClients['readers'] }} own
- */
-export function readersOfThread({ logs }, own) {
-  const seen = new Set(logs.partitions().flatMap(({ log }) => log.groupless?.map(({ host }) => host) ?? []))
-  const all = [own, ...sharedReaders().filter(({ host }) => seen.has(host))]
-  return { hosts: all.map(({ host }) => host), readers: new Set(all.flatMap(({ readers }) => [...readers])) }
+/** @typedef {Poll['thread']['readers']} LocalReaders */
+
+/** @param {Poll} poll */
+export function checkGroupless(poll) {
+  // This thread's other handles and lent clients belong to the cluster if the brokers have seen their hosts.
+  const seen = new Set(poll.logs.partitions().flatMap(({ log }) => log.groupless.map(({ host }) => host)))
+  const handles = [poll.thread, ...sharedReaders().filter(({ host }) => seen.has(host))]
+  const readers = new Set(handles.flatMap(({ readers }) => [...readers]))
+  checkLocalReaders(poll, readers)
+  checkRemoteReaders(poll, readers, new Set(handles.map(({ host }) => host)))
 }
 
 /**
  * Finds the work of this thread's readers.
  * @param {Poll} poll
- * @param {LocalClients} local
+ * @param {LocalReaders} local
  */
-export function checkLocalReaders(poll, local) {
+function checkLocalReaders(poll, local) {
   const { logs, findings, options } = poll
-  for (const { clientId, topic, readCommitted, follows, position, crash } of local.readers) {
+  for (const { clientId, topic, readCommitted, follows, position, crash } of local) {
     if (isSelected(options.except, { clientId })) continue
 
     const name = `client '${clientId}'`
@@ -52,14 +52,15 @@ export function checkLocalReaders(poll, local) {
 /**
  * Adds a blind spot for each other consumer without a group, if it has got records or will get some.
  * @param {Poll} poll
- * @param {LocalClients} local
+ * @param {LocalReaders} local
+ * @param {Set<string>} localHosts
  */
-export function checkRemoteReaders(poll, local) {
+function checkRemoteReaders(poll, local, localHosts) {
   const { logs, groups, findings, options } = poll
   for (const partition of logs.partitions()) {
     const { topic, log } = partition
     // Only tabmq's own consumers say that they have no group. Other ones are found by counting.
-    const own = log.groupless?.filter((reader) => reader.isOpen && !local.hosts.includes(reader.host)) ?? []
+    const own = log.groupless.filter((reader) => reader.isOpen && !localHosts.has(reader.host))
     const others = log.readers.filter((reader) => reader.software !== 'tabmq' && !isRestoreConsumer(reader))
     const foreign = [...new Set(others.map(({ clientId }) => clientId))].flatMap((clientId) => {
       const { count, standalone } = nonMembersOf(poll, partition, clientId)
@@ -84,11 +85,11 @@ export function checkRemoteReaders(poll, local) {
 /**
  * Names a reader by its client id, unless `except` would then also leave out a group or a reader of another topic.
  * @param {Poll} poll
- * @param {LocalClients} local
+ * @param {LocalReaders} local
  * @param {string} clientId
  * @param {string} topic
  */
-function selectorOf({ groups }, { readers }, clientId, topic) {
-  const others = [...groups.all.flatMap(({ members }) => members), ...[...readers].filter((one) => one.topic !== topic)]
+function selectorOf({ groups }, local, clientId, topic) {
+  const others = [...groups.all.flatMap(({ members }) => members), ...[...local].filter((one) => one.topic !== topic)]
   return others.some((other) => other.clientId === clientId) ? undefined : { clientId }
 }

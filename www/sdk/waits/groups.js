@@ -12,9 +12,11 @@
  * @typedef {object} Peers
  * @property {Group[]} subscribed the groups in which a member with this client id subscribes to the topic
  * @property {Group[]} owners the subscribed groups in which the partition is assigned to such a member
+ * @property {Commit[]} commits those of the owners
  * @property {boolean} isRebalancing true if one of the subscribed groups is rebalancing
  * @property {number} changedAt when one of the subscribed groups last changed
  * @property {Reader[]} readers the open connections that have fetched the partition since then
+ * @property {number | null} [idleStart] what starts.js has computed, which all peers need
  */
 
 const OFFSETS_TOPIC = '__consumer_offsets'
@@ -50,10 +52,7 @@ export class Groups {
   /** @type {Map<string, GroupClient[]>} by topic, partition and client id */
   #clientsByPartition = new Map()
 
-  /**
-   * The results of `peersOf`, by topic, partition and client id.
-   * @type {Map<string, Peers>}
-   */
+  /** @type {Map<string, Peers>} by topic, partition and client id */
   #peers = new Map()
 
   /**
@@ -141,6 +140,7 @@ export class Groups {
 
     const subscribed = [...new Set(this.#subscribers.get(`${topic} ${clientId}`))]
     const owners = subscribed.filter((group) => this.ownersOf(group, partition).at(0)?.clientId === clientId)
+    const commits = owners.flatMap(({ name }) => this.commitOf(name, partition) ?? [])
     const changedAt = Math.max(0, ...subscribed.map((group) => group.dates.changedAt))
 
     // A reader whose offset is outside the log is about to reset it, so its position means nothing yet.
@@ -149,7 +149,7 @@ export class Groups {
       (reader) => reader.clientId === clientId && reader.isOpen && reader.fetchedAt >= changedAt && isInLog(reader),
     )
     const isRebalancing = subscribed.some((group) => group.isRebalancing)
-    const peers = { subscribed, owners, isRebalancing, changedAt, readers }
+    const peers = { subscribed, owners, commits, isRebalancing, changedAt, readers }
     this.#peers.set(key, peers)
     return peers
   }

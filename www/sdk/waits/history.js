@@ -1,7 +1,7 @@
 // Remembers what earlier polls have seen. The waits need this because a broker or a queue server that crashes forgets
 // who its consumers were, and where they began. A reset clears it.
 import { topicsOf } from './groups.js'
-import { hasHadReader, queueName } from './queues.js'
+import { queueName } from './queues.js'
 
 /** @import { Partition } from './logs.js' */
 /** @import { Group, Member, Queue } from './progress.js' */
@@ -30,7 +30,6 @@ import { hasHadReader, queueName } from './queues.js'
 export class History {
   /** The number of the last poll. */
   polls = 0
-  lastPollWithQueues = 0
   #resetAt = 0
 
   /** @type {Map<string, LastSeen>} */
@@ -64,9 +63,9 @@ export class History {
 
     if (!server) return
     for (const queue of server.work.queues) {
+      const { consumers, lastReader } = queue
       const name = queueName(queue)
-      if (queue.consumers.length > 0) this.lastPollWithQueues = number
-      if (queue.consumers.length > 0 || hasHadReader(queue)) this.#queues.set(name, server.startedAt)
+      if (consumers.length > 0 || (lastReader && !lastReader.client.isShovel)) this.#queues.set(name, server.startedAt)
       else if (this.#queues.get(name) === server.startedAt) this.#queues.delete(name)
     }
   }
@@ -85,10 +84,11 @@ export class History {
   }
 
   /**
-   * True if a queue without readers had some before the queue server was restarted.
+   * True if a client has cancelled a consumer or called `get`, or was subscribed when the queue server ended. It may be
+   * shutting down or reconnecting, or may subscribe anew for each message, so the queue's messages still count.
    * @param {Queue} queue
    */
-  hasLostReaders(queue) {
+  hasHadReader(queue) {
     return this.#queues.has(queueName(queue))
   }
 

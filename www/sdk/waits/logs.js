@@ -44,7 +44,7 @@ export class Logs {
     const current = brokers.filter(({ metadataOffset }) => metadataOffset !== null)
     current.sort((one, other) => Number(other.metadataOffset) - Number(one.metadataOffset))
     this.newest = current.at(0)
-    this.resetAt = Math.max(0, ...brokers.map(({ resetAt = 0 }) => resetAt))
+    this.resetAt = Math.max(0, ...brokers.map(({ resetAt }) => resetAt))
     this.#topics = new Map(this.newest?.topics.map((topic) => [topic.name, topic]))
 
     const logs = current.flatMap((broker) => broker.logs)

@@ -1,73 +1,17 @@
-// Checks a Kafka consumer group by its members and their commits: whether it is ready, for `waitFor`, and whether it
-// has finished, for `drained`.
+// Checks for `drained` whether a Kafka consumer group has finished, by its members and their commits.
 import { cure } from './findings.js'
 import { notYetFetched, topicsOf } from './groups.js'
 import { earlyCommitOf, isLibrdkafka, lagAdvice } from './libraries.js'
-import { oncePer } from './once.js'
 import { isSelected } from './options.js'
-import { lagReason, reasonsByPartition, workByPartition } from './partitions.js'
+import { lagReason, workByPartition } from './partitions.js'
 import { unfinishedWithoutCommit } from './starts.js'
 
-/** @import { Groups, Peers } from './groups.js' */
+/** @import { Peers } from './groups.js' */
 /** @import { Partition } from './logs.js' */
 /** @import { Commit, Group, Reader } from './progress.js' */
 /** @import { Poll } from './waits.js' */
 
 /** @typedef {(poll: Poll, group: Group, partition: Partition) => string | undefined} GroupCheck */
-
-/**
- * Finds out whether a group's members will get every record that is sent from now on.
- * @param {Poll} poll
- * @param {Group} group
- * @param {number} consumers
- */
-export function checkMembersReady(poll, group, consumers) {
-  const { logs, findings, options } = poll
-  const { name, members } = group
-  findings.counters.push(group.dates.changedAt)
-
-  const count = members.filter(({ clientId }) => !isSelected(options.except, { clientId })).length
-  if (count < consumers) return void findings.pending.push(`group '${name}' has ${count} of ${consumers} consumers`)
-  if (group.isRebalancing) return void findings.pending.push(`group '${name}' is rebalancing`)
-
-  const topics = topicsOf(members)
-  for (const topic of topics)
-    if (!logs.idOf(topic)) findings.pending.push(`group '${name}' subscribes to '${topic}', which does not exist`)
-
-  const check = group.isShare ? whyShareNotReady : whyNotReady
-  findings.pending.push(...reasonsByPartition(poll, `group '${name}'`, topics, (one) => check(poll, group, one)))
-  checkUnknownTopics(poll, group, () => true)
-}
-
-/** @type {GroupCheck} */
-function whyNotReady(poll, group, partition) {
-  const { groups } = poll
-  const owner = groups.ownersOf(group, partition).at(0)
-  if (!owner) return 'has not been assigned'
-
-  const peers = groups.peersOf(partition, owner.clientId)
-  const reason = notYetFetched(peers)
-  if (reason || groups.commitOf(group.name, partition)) return reason
-
-  if (peers.readers.every((reader) => mayHaveOldPosition(reader, group))) {
-    poll.findings.advice.add('If the consumer chooses its own offsets, reset with keepDefinitions: true')
-    return 'has not yet asked where to begin in'
-  }
-
-  // The call records the member's start in the history, because it would be lost if the partition's leader failed.
-  unfinishedWithoutCommit(poll, group, partition)
-  return undefined
-}
-
-/** @type {GroupCheck} */
-function whyShareNotReady({ groups }, group, partition) {
-  const owners = groups.ownersOf(group, partition)
-  if (owners.length === 0) return 'has not been assigned'
-
-  const share = shareOf(group, partition)
-  const haveAllFetched = share?.hasBegun && owners.every(({ id }) => share.members.includes(id))
-  return haveAllFetched ? undefined : 'has not yet fetched'
-}
 
 /**
  * Finds out whether a group has finished all its records.
@@ -101,29 +45,18 @@ function whyUnfinished(poll, group, partition) {
 
   const peers = groups.peersOf(partition, owner.clientId)
   checkLibrary(poll, group.name, peers.readers)
-  if (!reason) return hasReplay(peers, partition, groups) ? 'has not committed its replay of' : undefined
+  if (!reason) return hasReplay(peers) ? 'has not committed its replay of' : undefined
 
   if (!notYetFetched(peers)) findings.advice.add(lagAdvice(peers.readers[0]))
   return reason
 }
 
 /** @type {GroupCheck} */
-function whyShareUnfinished({ logs }, group, partition) {
-  const share = shareOf(group, partition)
-  const lag = logs.lag(partition.log, share?.start ?? 0, share?.readCommitted ?? false)
+function whyShareUnfinished({ logs }, { name }, { log }) {
+  const share = log.shares.find(({ group }) => group === name)
+  const lag = logs.lag(log, share?.start ?? 0, share?.readCommitted ?? false)
   return lag > 0 && !share ? 'has not yet fetched' : lagReason(lag)
 }
-
-/**
- * @param {Group} group
- * @param {Partition} partition
- */
-const shareOf = ({ name }, { log }) => log.shares.find(({ group }) => group === name)
-
-/** The first of a client id's readers that has got records with a library that may commit early. */
-const earlyCommitter = oncePer((/** @type {Reader[]} */ readers) =>
-  readers.find((reader) => reader.lastDelivery && earlyCommitOf(reader)),
-)
 
 /**
  * Adds a blind spot for a library that may commit before its handler has finished.
@@ -132,7 +65,7 @@ const earlyCommitter = oncePer((/** @type {Reader[]} */ readers) =>
  * @param {Reader[]} readers
  */
 export function checkLibrary({ findings, options }, group, readers) {
-  const reader = earlyCommitter(readers)
+  const reader = readers.find((reader) => reader.lastDelivery && earlyCommitOf(reader))
   const library = reader && earlyCommitOf(reader)
   if (!library || isSelected(options.trust, { group, clientId: reader.clientId })) return
 
@@ -154,31 +87,14 @@ export function isReplaying({ lastDelivery, isFetching, offset, fetchedAt }, com
 }
 
 /**
- * True if a reader may still be at its position from before a `reset`. A consumer that stays up through a reset may
- * fetch there even after it has joined again. It then drops that position, asks for the group's offset and for the
- * partition's end, and so skips all that was sent before.
- * @param {Reader} reader
- * @param {Group} group
+ * True if a reader has gone back before the commits of all its peers. The next commit ends that replay.
+ * @param {Peers} peers
  */
-function mayHaveOldPosition({ beganAt, lookedUpAt }, { dates }) {
-  return beganAt < dates.firstJoinAt && lookedUpAt < (dates.firstOffsetFetchAt ?? Infinity)
+function hasReplay({ readers, commits, owners }) {
+  // An extra reader belongs to no member, and groupless.js reports it.
+  if (readers.length > owners.length || commits.length < owners.length) return false
+  return readers.some((reader) => commits.every((commit) => isReplaying(reader, commit)))
 }
-
-/** True if a reader has gone back before the commits of all its peers. The next commit ends that replay. */
-const hasReplay = oncePer(
-  /**
-   * @param {Peers} peers
-   * @param {Partition} partition
-   * @param {Groups} groups
-   */
-  ({ owners, readers }, partition, groups) => {
-    // An extra reader belongs to no member, and groupless.js reports it.
-    if (readers.length > owners.length) return false
-
-    const commits = owners.map((peer) => groups.commitOf(peer.name, partition))
-    return readers.some((reader) => commits.every((commit) => commit && isReplaying(reader, commit)))
-  },
-)
 
 /**
  * Adds a blind spot for a librdkafka member that has asked for a topic before it existed. librdkafka leaves such a
@@ -187,7 +103,7 @@ const hasReplay = oncePer(
  * @param {Group} group
  * @param {(topic: string) => boolean} isRelevant
  */
-function checkUnknownTopics({ unknownTopics, groups, findings }, group, isRelevant) {
+export function checkUnknownTopics({ unknownTopics, groups, findings }, group, isRelevant) {
   for (const { topic, clientId } of unknownTopics.filter(isLibrdkafka)) {
     const hasClient = (/** @type {Group} */ { members }) => members.some((member) => member.clientId === clientId)
     if (!hasClient(group) || !isRelevant(topic)) continue

@@ -3,7 +3,7 @@
 // - A *standalone* consumer assigns itself partitions, and commits for a group without joining it.
 // - A *former member* has left its group, perhaps in a crash.
 // - A *removed member* is still connected, and will join again when it notices. `reset` removes all members.
-import { MAY_COME_BACK, cure } from './findings.js'
+import { MAY_COME_BACK } from './findings.js'
 import { checkLibrary, isReplaying } from './members.js'
 import { isSelected } from './options.js'
 import { lagReason, reasonsByPartition } from './partitions.js'
@@ -37,36 +37,6 @@ export function nonMembersOf(poll, partition, clientId) {
 }
 
 /**
- * Counts a group's standalone consumers that fetch all the partitions whose offsets they have asked for.
- * @param {Poll} poll
- * @param {string} group
- */
-export function countStandalone(poll, group) {
-  const { logs, groups, findings, options } = poll
-  const fetchesAll = (/** @type {GroupClient} */ { clientId, topics }) =>
-    topics.every(({ name, partitions }) =>
-      partitions.every((index) => {
-        const partition = logs.partition(name, index)
-        if (!partition) return false
-        const { count, standalone } = nonMembersOf(poll, partition, clientId)
-        return count > 0 && count >= standalone.filter(({ isConnected }) => isConnected).length
-      }),
-    )
-
-  let ready = 0
-  for (const client of groups.hasMembers(group) ? [] : groups.clientsOf(group)) {
-    const { clientId, hasJoined, isConnected, topics } = client
-    if (hasJoined || !isConnected || topics.length === 0 || isSelected(options.except, client)) continue
-    if (!fetchesAll(client)) continue
-
-    // Even a commit may be an admin's, and the fetches those of another consumer with the same client id.
-    if (isKnownConsumer(poll, client)) ready++
-    else findings.advice.add(`If client '${clientId}' reads without joining, ${cure('trust', { clientId })}`)
-  }
-  return ready
-}
-
-/**
  * Finds the work of all groups that have no members.
  * @param {Poll} poll
  */
@@ -90,7 +60,7 @@ export function checkNonMembers(poll) {
   }
 
   for (const { topic, index, log } of logs.partitions())
-    for (const group of log.unfinishedShares ?? []) {
+    for (const group of log.unfinishedShares) {
       if (groups.get(group)?.members.length !== 0 || isSelected(options.except, { group })) continue
       const reason = `group '${group}' has not finished its records of partition ${index} of '${topic}'`
       findings.addWork(reason + MAY_COME_BACK, { group })
@@ -130,7 +100,7 @@ const isRemoved = ({ hasJoined, leftAt, isConnected }) => hasJoined && leftAt ==
  * @param {Poll} poll
  * @param {GroupClient} client
  */
-const isKnownConsumer = ({ options }, { clientId, hasAskedAsConsumer }) =>
+export const isKnownConsumer = ({ options }, { clientId, hasAskedAsConsumer }) =>
   hasAskedAsConsumer || isSelected(options.trust, { clientId })
 
 /**

@@ -4,7 +4,7 @@ import { INT_MAX, TabmqOptionError, abortSignal, by, check, flag, text, whole } 
 
 /** @import { ConsumerSelector } from '../index.js' */
 
-/** @typedef {import('../base/options.js').OptionsOf<typeof DRAINED>} Options */
+/** @typedef {import('../base/options.js').OptionsOf<typeof WAIT_FOR>} Options */
 
 /** @type {import('../base/options.js').Rule<string | undefined>} */
 const name = { ...text, check: (value) => value === undefined || text.check(value) }
@@ -32,16 +32,11 @@ const WAIT_FOR = { ...DRAINED, consumers: by(whole(1, INT_MAX), 1) }
 const SELECTOR_SHAPES = ['group', 'queue', 'clientId', 'queue,vhost']
 
 /** @param {unknown} given */
-export function drainedOptions(given) {
-  const options = check(given, DRAINED)
-  checkTogether(options)
-  return options
-}
+export const drainedOptions = (given) => checkedTogether({ ...check(given, DRAINED), consumers: 0 })
 
 /** @param {unknown} given */
 export function waitForOptions(given) {
-  const options = check(given, WAIT_FOR)
-  checkTogether(options)
+  const options = checkedTogether(check(given, WAIT_FOR))
   if (!hasTarget(options)) throw new TabmqOptionError('options', 'must have a group, a queue, a topic or an exchange')
   return options
 }
@@ -65,7 +60,7 @@ export function isSelected(list, consumer) {
  * Throws if options that are valid by themselves contradict each other.
  * @param {Options} options
  */
-function checkTogether(options) {
+function checkedTogether(options) {
   const { group, queue, topic, exchange, vhost } = options
   if ([group, queue, topic, exchange].filter(Boolean).length > 1)
     throw new TabmqOptionError('options', 'must have only one of group, queue, topic and exchange')
@@ -74,6 +69,7 @@ function checkTogether(options) {
 
   if (isSelected(options.except, { ...(group && { group }), ...(queue && { queue, vhost: vhost ?? '/' }) }))
     throw new TabmqOptionError('except', 'must not have the group or queue that is waited for')
+  return options
 }
 
 /** @param {unknown} selector */

@@ -55,7 +55,7 @@ export interface BrokerProgress {
   turns?: number
   date: number
   /** When it was last reset, or 0. */
-  resetAt?: number
+  resetAt: number
   /** The end of its metadata log. Null if its metadata may be outdated. */
   metadataOffset: number | null
   registrations: { epoch: number; isActive: boolean }[]
@@ -81,11 +81,11 @@ export interface Log {
   end: number
   readers: Reader[]
   /** The readers of tabmq's own consumers without a group, which are not among `readers`. */
-  groupless?: Reader[]
+  groupless: Reader[]
   /** The state of each share group that reads the partition. See src/kafka/share/progress.rs. */
   shares: { group: string; start: number; hasBegun: boolean; readCommitted: boolean; members: string[] }[]
   /** The share groups that have got records and not finished them, even if their members have gone. */
-  unfinishedShares?: string[]
+  unfinishedShares: string[]
 }
 
 /** A connection that has fetched a partition. A closed one is listed only if it got records. */
@@ -212,7 +212,7 @@ export interface Queue {
   ready: number
   unacked: number
   /** The ids of the first jobs among the unacknowledged messages. */
-  runningJobs?: string[]
+  runningJobs: string[]
   /** The ids of its topic readers. */
   topicReaders: number[]
   published: number

@@ -39,11 +39,13 @@ const selectorOf = (queue, client) =>
   GENERATED.test(queue.name) ? clientSelector(client) : { queue: selectorName(queue) }
 
 /**
- * True if a client has cancelled a consumer or called `get`. It may be shutting down or reconnecting, or may subscribe
- * anew for each message, so the queue's messages still count.
- * @param {Queue} queue
+ * The queues of `tabmq/jobs`, each of which comes with a queue of failed jobs (src/queues/core/calls/jobs.rs).
+ * @param {Queue[]} queues
  */
-export const hasHadReader = ({ lastReader }) => lastReader !== null && !lastReader.client.isShovel
+export function jobQueuesAmong(queues) {
+  const names = new Set(queues.map(({ name, vhost }) => `${vhost} ${name}`))
+  return new Set(queues.filter(({ name, vhost }) => name.startsWith('jobs.') && names.has(`${vhost} failed-${name}`)))
+}
 
 /**
  * The fields by which `except` and `trust` can select a queue's consumer.
@@ -81,10 +83,9 @@ export function checkQueue(poll, queue, remark = '') {
 /**
  * Finds this thread's handlers that still run after their job has timed out or was cancelled. No queue shows them.
  * @param {Poll} poll
- * @param {import('../messages.js').JobWorkers} workers
  */
-export function checkAbortedJobs({ findings, options }, workers) {
-  for (const [worker, queue] of workers) {
+export function checkAbortedJobs({ thread, findings, options }) {
+  for (const [worker, queue] of thread.jobWorkers) {
     if ((hasTarget(options) && options.queue !== queue) || isSelected(options.except, { queue, vhost: '/' })) continue
     for (const id of worker.abortedJobs()) {
       findings.addWork(`the handler of job '${id}' has not finished`, { queue })
@@ -100,7 +101,7 @@ export function checkAbortedJobs({ findings, options }, workers) {
  */
 function messagesLeft(poll, queue) {
   const { server, logs } = poll
-  const { ready, unacked, isPaused, runningJobs = [] } = queue
+  const { ready, unacked, isPaused, runningJobs } = queue
   const name = queueName(queue)
   const reasons = []
   if (ready + unacked > 0)

@@ -19,7 +19,7 @@ import { Logs } from './logs.js'
  * @property {string} brokersUptime changes whenever a broker fails or comes back
  * @property {ServerProgress | undefined} server undefined if the queues are not open, or their server has not answered
  * @property {string | undefined} serverPendingReason why it has not answered
- * @property {Turns | undefined} turns undefined if nobody has answered, or a part of the cluster has an older tabmq
+ * @property {Turns | undefined} turns undefined if no broker has answered, or the queue server has not
  */
 
 /**

@@ -1,11 +1,10 @@
 // Finds the offset at which a group's member began to read, if it has committed nothing. Only its fetches show that,
 // and they name no group (see groups.js).
 import { notYetFetched } from './groups.js'
-import { oncePer } from './once.js'
 
 /** @import { Peers } from './groups.js' */
 /** @import { Partition } from './logs.js' */
-/** @import { Commit, Group, GroupClient, Log, Reader } from './progress.js' */
+/** @import { Commit, Group, GroupClient, Reader } from './progress.js' */
 /** @import { Poll } from './waits.js' */
 
 /**
@@ -40,13 +39,12 @@ export function unfinishedWithoutCommit(poll, group, partition) {
     return 'has not committed its records of'
   }
 
-  const idleStart = startOfIdlePeers(peers, partition, poll)
-  if (idleStart !== undefined) {
-    history.noteStart(group, partition, { memberId: owner.id, offset: idleStart, leaderEpoch: log.epoch })
-    return undefined
-  }
+  if (peers.idleStart === undefined) peers.idleStart = startOfIdlePeers(poll, peers, partition)
+  if (peers.idleStart === null)
+    return `has no commit and a lag of ${knownStart ? lagFrom(knownStart.offset) : `up to ${lagFrom(0)}`} in`
 
-  return `has no commit and a lag of ${knownStart ? lagFrom(knownStart.offset) : `up to ${lagFrom(0)}`} in`
+  history.noteStart(group, partition, { memberId: owner.id, offset: peers.idleStart, leaderEpoch: log.epoch })
+  return undefined
 }
 
 /**
@@ -75,32 +73,21 @@ function hasLeftRecords({ logs, groups }, group, partition, reader) {
 /**
  * If all peers without a commit have finished, returns the earliest start of the readers that have no work. Any reader
  * may belong to such a peer, so they have finished only if each reader with work can be matched to a peer that has a
- * commit.
+ * commit. Otherwise returns null.
+ * @param {Poll} poll
+ * @param {Peers} peers
+ * @param {Partition} partition
  */
-const startOfIdlePeers = oncePer(
-  /**
-   * @param {Peers} peers
-   * @param {Partition} partition
-   * @param {Poll} poll
-   */
-  (peers, partition, { logs, groups }) => {
-    const idleStarts = []
-    const busyReaders = []
-    for (const reader of peers.readers) {
-      const start = startOfConsumer(reader, partition, peers)
-      if (start !== undefined && logs.lagOf(partition.log, start, reader.clientId) === 0) idleStarts.push(start)
-      else busyReaders.push(reader)
-    }
-
-    const commits = peers.owners.flatMap((peer) => groups.commitOf(peer.name, partition) ?? [])
-    const haveFinished =
-      busyReaders.length <= commits.length &&
-      busyReaders.every((reader) => commits.some((commit) => mayBelongTo(commit, reader)))
-    return haveFinished ? Math.min(...idleStarts) : undefined
-  },
-)
-
-const closedReaders = oncePer((/** @type {Log} */ log) => log.readers.filter(({ isOpen }) => !isOpen))
+function startOfIdlePeers({ logs }, peers, partition) {
+  const { readers, commits } = peers
+  const idleStarts = []
+  for (const reader of readers) {
+    const start = startOfConsumer(reader, partition, peers)
+    if (start !== undefined && logs.lagOf(partition.log, start, reader.clientId) === 0) idleStarts.push(start)
+    else if (!commits.some((commit) => mayBelongTo(commit, reader))) return null
+  }
+  return readers.length - idleStarts.length <= commits.length ? Math.min(...idleStarts) : null
+}
 
 /**
  * The offset from which a connection reads.
@@ -123,11 +110,12 @@ function startOfConsumer(reader, { log }, { subscribed, changedAt }) {
   if (hasBegunAnew && subscribed.length === 1) return reader.offset
 
   const mayBeItsPredecessor = (/** @type {Reader} */ other) =>
+    !other.isOpen &&
     other.clientId === reader.clientId &&
     other.fetchedAt >= changedAt &&
     other.fetchedAt <= reader.firstFetchedAt &&
     beginOf(other) < beginOf(reader)
-  return reader.hasLookedUp && !closedReaders(log).some(mayBeItsPredecessor) ? beginOf(reader) : undefined
+  return reader.hasLookedUp && !log.readers.some(mayBeItsPredecessor) ? beginOf(reader) : undefined
 }
 
 /**

@@ -9,7 +9,6 @@ import { localReaders, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
 import { Findings, blindSpotsText } from './findings.js'
-import { readersOfThread } from './groupless.js'
 import { GracePeriod } from './grace.js'
 import { History } from './history.js'
 import { drainedOptions, waitForOptions } from './options.js'
@@ -20,18 +19,21 @@ import { SharedPolls } from './shared-polls.js'
 /** @import { Owner, Pace, Snapshot } from './shared-polls.js' */
 
 /**
- * All that a check needs. `firstOfWait` is the number of the wait's first poll.
- * @typedef {Snapshot & { firstOfWait: number, options: Options, history: History, findings: Findings }} Poll
+ * The clients that run in the thread of the wait, and can be asked.
+ * @typedef {object} Thread
+ * @property {string} host names them to the brokers
+ * @property {ReturnType<typeof localReaders>} readers
+ * @property {import('../messages.js').JobWorkers} jobWorkers
  */
 
 /**
- * One call of `waitFor` or `drained`.
- * @typedef {object} Wait
- * @property {Options} options
- * @property {string} failure the start of the error message after a timeout
- * @property {(poll: Poll) => void} check
- * @property {boolean} hasGrace true if the wait ends with a `GracePeriod`
+ * All that a check needs. `firstOfWait` is the number of the wait's first poll.
+ * @typedef {Snapshot & { firstOfWait: number, options: Options, history: History, thread: Thread,
+ *   findings: Findings }} Poll
  */
+
+const READY = { check: checkReady, failure: 'The consumers were not ready', hasGrace: false }
+const DRAINED = { check: checkDrained, failure: 'The work was not finished', hasGrace: true }
 
 /** After this many polls, a wait pauses 1 ms longer before each one, so that it does not slow a busy cluster. */
 const PROMPT_POLLS = 32
@@ -56,37 +58,29 @@ export class Waits {
 
   /** @param {unknown} given */
   waitFor(given) {
-    const options = waitForOptions(given)
-    /** @param {Poll} poll */
-    const check = (poll) => checkReady(poll, options.consumers)
-    return this.#wait({ options, failure: 'The consumers were not ready', check, hasGrace: false })
+    return this.#wait(READY, waitForOptions(given))
   }
 
   /** @param {unknown} given */
   drained(given) {
     const options = drainedOptions(given)
-    const { owner, closed } = this.#cluster
-    const readers = localReaders(closed)
-    /** @param {Poll} poll */
-    const check = (poll) =>
-      checkDrained(poll, {
-        ...readersOfThread(poll, { host: owner.clientHost(), readers }),
-        jobWorkers: this.#jobWorkers,
-      })
-    return withPromptCommits(() => this.#wait({ options, failure: 'The work was not finished', check, hasGrace: true }))
+    return withPromptCommits(() => this.#wait(DRAINED, options))
   }
 
-  /** @param {Wait} wait */
-  async #wait(wait) {
+  /**
+   * @param {typeof READY} goal
+   * @param {Options} options
+   */
+  async #wait(goal, options) {
     this.#cluster.closed.throwIfAborted()
-    const { timeout, signal, strict, group, queue } = wait.options
+    const { timeout, signal, strict, group, queue } = options
     const ended = new AbortController()
     let findings = new Findings()
     findings.pending.push('the cluster has not answered')
 
-    const polling = () => this.#pollUntilDone(wait, (latest) => (findings = latest), ended.signal)
+    const polling = () => this.#pollUntilDone(goal, options, (latest) => (findings = latest), ended.signal)
     const timeoutError = () =>
-      new KafkaJSTimeout(`${wait.failure} within ${timeout} ms: ${findings.explain(!group && !queue)}`)
+      new KafkaJSTimeout(`${goal.failure} within ${timeout} ms: ${findings.explain(!group && !queue)}`)
     await asking(() => within(timeout, polling(), timeoutError), signal).finally(() => ended.abort())
 
     const { blindSpots } = findings
@@ -96,12 +90,13 @@ export class Waits {
   }
 
   /**
-   * @param {Wait} wait
+   * @param {typeof READY} goal
+   * @param {Options} options
    * @param {(findings: Findings) => void} report is called after each poll
    * @param {AbortSignal} ended
    */
-  async #pollUntilDone({ options, check, hasGrace }, report, ended) {
-    const { history, closed } = this.#cluster
+  async #pollUntilDone({ check, hasGrace }, options, report, ended) {
+    const { owner, history, closed } = this.#cluster
     // The queue server looks up one JMS topic or exchange in each poll.
     const { topic, exchange } = options
     const polls = topic || exchange ? new SharedPolls(this.#cluster, { topic, exchange }) : this.#polls
@@ -119,15 +114,12 @@ export class Waits {
     for (let count = 1; ; count++) {
       const findings = new Findings()
       // A poll fails while another tab takes the cluster over.
-      const snapshot = await polls.next(pace, ended).catch((error) => {
-        if (error.message.includes('is nothing that one tab can ask'))
-          throw new KafkaJSNonRetriableError('The tab or process that runs the cluster has an older tabmq: reload it')
-        return void findings.pending.push(error.message)
-      })
+      const snapshot = await polls.next(pace, ended).catch((error) => void findings.pending.push(error.message))
       closed.throwIfAborted()
       if (ended.aborted) return
 
-      if (snapshot) check({ ...snapshot, firstOfWait, options, history, findings })
+      const thread = { host: owner.clientHost(), readers: localReaders(closed), jobWorkers: this.#jobWorkers }
+      if (snapshot) check({ ...snapshot, firstOfWait, options, history, thread, findings })
       report(findings)
       const pauseMs = snapshot ? Math.min(Math.max(count - PROMPT_POLLS, 0), PAUSE_MAX_MS) : PAUSE_MAX_MS
       if (!snapshot || findings.pending.length > 0) {
