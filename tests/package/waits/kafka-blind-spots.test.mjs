@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { clientOf, connectKafka } from '../../../dist/sdk/node.js'
 import { clientsOf } from '../../../src/api/web/clients.js'
 import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
-import { ONE_BROKER } from '../amqp/tools.mjs'
+import { ONE_BROKER } from '../../support/amqp.mjs'
 import { gated, join, outlasts, refusalOf, spotsOf } from './tools.mjs'
 
 async function withOrders(t, topics = ['orders']) {
@@ -309,7 +309,10 @@ test("another library's fetches are not taken for those of a member that has yet
   const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: '0', maxBytes: 1000 }] }]
   await (await reader.findBroker({ nodeId: 1 })).fetch({ maxWaitTime: 1, topics })
 
-  await outlasts((limit) => cluster.waitFor({ group: 'billing', ...limit }), /not yet asked where to begin.* trust: \[{ clientId: 'shop' }\]/)
+  await outlasts(
+    (limit) => cluster.waitFor({ group: 'billing', ...limit }),
+    /not yet asked where to begin.* trust: \[{ clientId: 'shop' }\]/,
+  )
   await cluster.waitFor({ group: 'billing', trust: [{ clientId: 'shop' }] })
   fault.clear()
   await cluster.waitFor({ group: 'billing' })

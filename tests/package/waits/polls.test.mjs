@@ -7,7 +7,7 @@ import amqplib from 'amqplib'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, open, sendTo } from '../../support/node.mjs'
 import { withoutTimers } from '../../support/timers.mjs'
-import { ONE_BROKER } from '../amqp/tools.mjs'
+import { ONE_BROKER } from '../../support/amqp.mjs'
 import { gated, outlasts } from './tools.mjs'
 
 /** @import { TestContext } from 'node:test' */

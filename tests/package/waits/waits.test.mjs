@@ -5,7 +5,7 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
 import { Stomp } from '../../support/stomp.mjs'
-import { ONE_BROKER, publish } from '../amqp/tools.mjs'
+import { ONE_BROKER, publish } from '../../support/amqp.mjs'
 import { channelTo, gated, join, outlasts } from './tools.mjs'
 
 test('a consumer that starts at the end is ready only when it has found the end', async (t) => {
