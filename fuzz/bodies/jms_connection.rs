@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_jms::{Broker, Connection, Context, Wire};
 use tabmq_queues::{
-    ConnectionId, Links, Message, Options, Output, QueueSpec, Queues, ReaderId, TopicRequest,
+    ConnectionId, Message, Options, Output, QueueSpec, Queues, ReaderId, TopicRequest,
 };
 
 use super::script::Script;

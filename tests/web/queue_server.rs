@@ -9,7 +9,7 @@ use js_sys::{ArrayBuffer, Date, Uint8Array};
 use tabmq::Cluster;
 use tabmq_base::time::Instant;
 use tabmq_client::{ClientInput, ConnId, NetOutput};
-use tabmq_queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId};
+use tabmq_queue_server::{Input, Options, Output, Peer, ProtocolKind, Server, SocketId};
 use tabmq_queue_sim::{AmqpClient, Login, Received};
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -67,7 +67,7 @@ impl QueueServer {
             inputs: Rc::new(RefCell::new(vec![Input::Accepted(
                 SOCKET,
                 "test".into(),
-                ProtocolKind::Amqp,
+                Peer::remote(ProtocolKind::Amqp),
             )])),
         }
     }

@@ -16,8 +16,8 @@ use tabmq_base::time::{Duration, Instant, Skewed};
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
 use tabmq_queue_server::{
-    Input, Limited, Limits, OpenJms, Options, Output, Peer, PortUsers, RabbitMqVersion, Separation,
-    Server, Sharing, SocketId, UnderTest,
+    Input, Limits, Options, Output, Peer, PortUsers, ProtocolKind, RabbitMqVersion, Server,
+    Sharing, SocketId,
 };
 
 pub use export::JournalExport;
@@ -48,10 +48,12 @@ impl JournalSharing {
         definitions: Option<String>,
         refuses_guest: bool,
     ) -> Self {
-        let mut sharing =
-            Sharing::new(is_standby, Duration::from_millis(session_timeout_ms.into()));
-        (sharing.definitions, sharing.refuses_guest) = (definitions, refuses_guest);
-        Self(sharing)
+        Self(Sharing {
+            is_standby,
+            session_timeout: Duration::from_millis(session_timeout_ms.into()),
+            definitions,
+            refuses_guest,
+        })
     }
 }
 
@@ -101,7 +103,7 @@ impl QueueServer {
         self.server.separate_from_kafka();
     }
 
-    /// Lets JMS clients in without a login. See `OpenJms`.
+    /// Lets JMS clients in without a login. See `Server::open_jms`.
     #[wasm_bindgen(js_name = openJms)]
     pub fn open_jms(&mut self) {
         self.server.open_jms();
@@ -202,7 +204,7 @@ impl QueueServer {
     }
 
     /// A client has connected. `name` is the connection's name in the management API. For
-    /// `protocol`, see `Peer::speaking`.
+    /// `protocol`, see `ProtocolKind::parse`.
     pub fn accepted(
         &mut self,
         now: f64,
@@ -211,10 +213,14 @@ impl QueueServer {
         protocol: &str,
         is_in_process: bool,
     ) {
-        match Peer::speaking(protocol, is_in_process) {
-            Some(peer) => self
-                .server
-                .accept(instant(now), SocketId(socket), name, peer),
+        match ProtocolKind::parse(protocol) {
+            Some(protocol) => {
+                let peer = Peer {
+                    protocol,
+                    is_in_process,
+                };
+                self.take(now, Input::Accepted(SocketId(socket), name, peer));
+            }
             None => self.sink.close(socket),
         }
     }
@@ -276,14 +282,14 @@ impl QueueServer {
             .set_faults(faults.iter().map(faults::rule_of).collect());
     }
 
-    /// See `UnderTest`.
+    /// See `Server::advance_to`.
     #[wasm_bindgen(js_name = advanceTo)]
     pub fn advance_to(&mut self, ahead_ms: f64) {
         self.server
             .advance_to(Duration::from_millis(ahead_ms as u64));
     }
 
-    /// See `UnderTest`.
+    /// See `Server::is_advancing`.
     #[wasm_bindgen(js_name = isAdvancing)]
     pub fn is_advancing(&self) -> bool {
         self.server.is_advancing()
@@ -383,9 +389,7 @@ impl QueueServer {
         }
         deadline.map(|at| at.0 as f64)
     }
-}
 
-impl QueueServer {
     fn take(&mut self, now: f64, input: Input) {
         self.server.take(instant(now), input);
     }

@@ -63,8 +63,12 @@ pub struct BindingKeys(Bindings);
 impl BindingKeys {
     /// `None` unless this type of exchange routes by the key alone.
     pub fn of(exchange_type: &str, keys: Vec<String>) -> Option<BindingKeys> {
-        let kind =
-            ExchangeKind::parse(exchange_type).filter(|kind| *kind != ExchangeKind::Headers)?;
+        let kind = ExchangeKind::parse(exchange_type).filter(|kind| {
+            matches!(
+                kind,
+                ExchangeKind::Direct | ExchangeKind::Fanout | ExchangeKind::Topic
+            )
+        })?;
         let mut bindings = Bindings::new(kind);
         for key in keys {
             let destination = Destination::Queue("".into());

@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use tabmq_queues::audit::Place;
 use tabmq_queues::{
-    ConsumerId, ConsumerSpec, Delivery, DeliveryId, Name, Outcome, Queues, SessionId, Termini,
+    ConsumerId, ConsumerSpec, Delivery, DeliveryId, Name, Outcome, Queues, SessionId,
 };
 
 use crate::consumers::{Consumers, Unacked};
@@ -601,7 +601,7 @@ impl Channel {
                 .queues
                 .set_session_mode(self.session, |mode| mode.prefetch = count);
         } else if count > 0 {
-            tabmq_queues::warn_of_global_prefetch(context.queues);
+            context.queues.warn_of_global_prefetch();
         }
 
         self.reply(Some(Method::BasicQosOk), context);

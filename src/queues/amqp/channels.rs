@@ -3,7 +3,7 @@
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_queues::{ConnectionId, SessionId, Termini};
+use tabmq_queues::{ConnectionId, SessionId};
 
 use crate::channel::{self, Channel, Context};
 use crate::exception::{Code, Exception};

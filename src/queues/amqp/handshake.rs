@@ -11,9 +11,6 @@ use crate::limits::{
 };
 use crate::method::Method;
 
-/// The version of RabbitMQ whose answers are given, unless the host chooses another.
-pub const RABBITMQ_VERSION: &str = RabbitMqVersion::V4_2.release();
-
 const CAPABILITIES: [&str; 9] = [
     "publisher_confirms",
     "exchange_exchange_bindings",

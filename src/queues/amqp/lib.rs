@@ -26,4 +26,4 @@ mod topology;
 
 pub use connection::Connection;
 pub use consumers::Unacked;
-pub use handshake::{RABBITMQ_VERSION, Rights};
+pub use handshake::Rights;

@@ -1,7 +1,6 @@
 //! The publishing side of a channel. A publish goes to the queues at once, with or without a
 //! confirm, or is held in a transaction together with the channel's acks.
 
-use tabmq_queues::faults::Faulted;
 use tabmq_queues::stats::Stat;
 use tabmq_queues::{DeliveryId, Outcome, Queues, SessionId, TransactionStep};
 

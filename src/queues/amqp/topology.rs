@@ -126,7 +126,7 @@ impl Topology {
                 });
                 let declared = queues.declare_queue(session, utf8(&queue)?, spec)?;
                 if !passive {
-                    tabmq_queues::warn_of_transient_queue(queues, session, &declared.name);
+                    queues.warn_of_transient_queue(session, &declared.name);
                 }
                 let queue = Bytes::copy_from_slice(declared.name.as_bytes());
                 self.last_declared = Some(declared.name);

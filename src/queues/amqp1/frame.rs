@@ -15,7 +15,6 @@ pub const HEARTBEAT: [u8; 8] = [0, 0, 0, 8, 2, 0, 0, 0];
 
 /// A frame that is not empty.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Frame {
     /// The sender's number for the session.
     pub channel: u16,

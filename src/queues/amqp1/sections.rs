@@ -37,7 +37,6 @@ pub mod property {
 
 /// One section of a body.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Part {
     /// `DATA`, `SEQUENCE` or `VALUE`.
     pub code: u64,
@@ -49,7 +48,6 @@ pub struct Part {
 
 /// A message. Its body is not decoded, so it may be nested to any depth.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Sections {
     /// All of it, as it was sent.
     pub payload: Bytes,

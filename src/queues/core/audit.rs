@@ -8,7 +8,6 @@ use Place::*;
 
 /// Where a client gives a setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Place {
     /// A queue argument, or without `x-` a policy key.
     Queue,

@@ -31,17 +31,8 @@ impl DeathReason {
     }
 }
 
-/// The dead letter that a message becomes under the default version.
-pub fn dead_letter(message: &Message, death: Death) -> Message {
-    dead_letter_under(RabbitMqVersion::default(), message, death)
-}
-
 /// The dead letter that a message becomes.
-pub(crate) fn dead_letter_under(
-    version: RabbitMqVersion,
-    message: &Message,
-    death: Death,
-) -> Message {
+pub fn dead_letter(version: RabbitMqVersion, message: &Message, death: Death) -> Message {
     let mut properties = message.properties.clone();
     let expiration = properties.expiration.take();
     let headers = properties.headers.get_or_insert_default();
@@ -175,6 +166,7 @@ mod tests {
                 let time = Instant(0);
                 let exchange = "dead".into();
                 dead_letter(
+                    RabbitMqVersion::default(),
                     &message,
                     Death {
                         queue,
@@ -236,11 +228,15 @@ mod tests {
             has_died_before: true,
         };
         assert_eq!(
-            counts(&dead_letter(&message, death.clone())),
+            counts(&dead_letter(
+                RabbitMqVersion::default(),
+                &message,
+                death.clone()
+            )),
             ["work rejected 6"]
         );
         assert_eq!(
-            counts(&dead_letter_under(RabbitMqVersion::V3_13, &message, death)),
+            counts(&dead_letter(RabbitMqVersion::V3_13, &message, death)),
             ["work rejected 1"]
         );
     }

@@ -40,7 +40,6 @@ pub struct Export {
 
 /// A message that waits in a queue.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Waiting {
     /// Ids rise in the order of publishing.
     pub id: MessageId,

@@ -8,15 +8,13 @@ use std::collections::{BTreeMap, VecDeque};
 
 use tabmq_base::time::{Duration, Instant};
 
-use crate::jms::Address;
-use crate::{ConnectionId, DeliveryId, Message, Name, SessionId};
+use crate::{ConnectionId, DeliveryId, Name, SessionId};
 
 /// The reason that a refused client is given.
 pub const REFUSAL: &str = "refused by an injected fault";
 
 /// What a client does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 #[expect(missing_docs, reason = "named after the calls")]
 pub enum Api {
     Connect,
@@ -26,7 +24,6 @@ pub enum Api {
 
 /// What a fault does to a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Effect {
     /// The call is refused. An ack can't be refused, so its connection closes instead.
     Reject,
@@ -38,7 +35,6 @@ pub enum Effect {
 
 /// A fault, and the filters that a call must match.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Rule {
     pub(crate) id: u32,
     pub(crate) api: Api,
@@ -69,7 +65,6 @@ impl Rule {
 
 /// A call that a rule has matched.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Hit {
     /// The id of the rule.
     pub id: u32,
@@ -83,7 +78,6 @@ pub struct Hit {
 
 /// What the server must do to a socket, before it sends more bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Disruption {
     /// Hold back the socket's output until this time.
     Delay(Instant),
@@ -101,19 +95,4 @@ pub struct Faults {
     /// The disruptions that the server has not carried out.
     pub disruptions: VecDeque<(ConnectionId, Disruption)>,
     pub(crate) late_acks: BTreeMap<(Instant, DeliveryId), SessionId>,
-}
-
-/// Gives the server and its protocols access to the injected faults. It is a trait so that these
-/// methods stay out of the public API: `tabmq::` exports the type, but not the trait.
-pub trait Faulted {
-    /// The injected faults.
-    fn faults(&mut self) -> &mut Faults;
-    /// True if a fault refuses a message of JMS, which then must not be sent.
-    fn refuses_send(&mut self, session: SessionId, to: &Address, message: &Message) -> bool;
-    /// True if a fault loses these acks of a transaction, which then must not be committed.
-    fn loses_acks(
-        &mut self,
-        session: SessionId,
-        deliveries: impl Iterator<Item = DeliveryId>,
-    ) -> bool;
 }

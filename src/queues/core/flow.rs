@@ -6,7 +6,6 @@ use crate::jms::SelectorBudget;
 
 /// Why the next frame is not handled yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Stall {
     /// The client does not read its answers.
     Unread,

@@ -41,15 +41,9 @@ impl Default for Limits {
     }
 }
 
-/// Lets a host set the limits. It is a trait so that this method stays out of the public API:
-/// `tabmq::` exports the type, but not the trait.
-pub trait Limited {
+impl Queues {
     /// Call it before the first turn.
-    fn set_limits(&mut self, limits: Limits);
-}
-
-impl Limited for Queues {
-    fn set_limits(&mut self, limits: Limits) {
+    pub fn set_limits(&mut self, limits: Limits) {
         self.limits = limits;
         // A server has loaded its stored queues by now.
         for queue in self.queues.values_mut() {

@@ -141,7 +141,7 @@ pub enum TopicRequest {
         from: StreamOffset,
     },
     /// The reader takes this many more records through `topic_record`. With 0, call
-    /// `Links::caught_up` when it has given all that is there.
+    /// `Queues::caught_up` when it has given all that is there.
     Credit { reader: ReaderId, records: u32 },
     /// The reader has ended.
     Close(ReaderId),

@@ -110,7 +110,6 @@ impl Policy {
     }
 
     /// Refuses a pattern that would hold the server up while it is matched with these names.
-    #[doc(hidden)]
     pub fn check_cost<'a>(&self, names: impl Iterator<Item = &'a str>) -> Result<(), Error> {
         if self.pattern.is_linear() || self.pattern.matches_each(&Vec::from_iter(names)).is_some() {
             return Ok(());

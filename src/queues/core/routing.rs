@@ -1,5 +1,5 @@
-//! Routing: matches a message against the bindings of one exchange, for the four standard exchange
-//! types of AMQP 0-9-1.
+//! Routing: matches a message against the bindings of one exchange. The types of RabbitMQ's plugins
+//! keep their bindings here too, but route in `exchange_types/`.
 
 use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -17,6 +17,18 @@ pub enum ExchangeKind {
     Topic,
     /// The message's headers fit the binding's arguments.
     Headers,
+    /// One binding matches, by a weighted consistent hash.
+    ConsistentHash,
+    /// One binding matches, by the routing key's hash modulo the number of bindings.
+    ModulusHash,
+    /// One random binding matches.
+    Random,
+    /// Like `Random`, with only classic queues as destinations.
+    LocalRandom,
+    /// Every binding matches, and a new one gets the latest messages.
+    RecentHistory,
+    /// The message's headers fit the binding's JMS selector.
+    JmsTopic,
 }
 
 impl ExchangeKind {
@@ -27,6 +39,12 @@ impl ExchangeKind {
             "fanout" => Self::Fanout,
             "topic" => Self::Topic,
             "headers" => Self::Headers,
+            "x-consistent-hash" => Self::ConsistentHash,
+            "x-modulus-hash" => Self::ModulusHash,
+            "x-random" => Self::Random,
+            "x-local-random" => Self::LocalRandom,
+            "x-recent-history" => Self::RecentHistory,
+            "x-jms-topic" => Self::JmsTopic,
             _ => return None,
         })
     }
@@ -134,7 +152,7 @@ impl Bindings {
 
     /// Calls `found` once for each binding that a message matches, by its routing key or by one of
     /// `more`, which come from its CC and BCC headers. Several bindings may have the same
-    /// destination.
+    /// destination. For the types of plugins it finds all bindings, and their `Router` chooses.
     pub fn matches<'a, 'k>(
         &'a self,
         key: &'k [u8],
@@ -165,7 +183,13 @@ impl Bindings {
                 bound.into_iter().flat_map(with_key).for_each(found);
             }
             ExchangeKind::Direct => with_key(key).for_each(found),
-            ExchangeKind::Fanout => self.iter().for_each(found),
+            ExchangeKind::Fanout
+            | ExchangeKind::ConsistentHash
+            | ExchangeKind::ModulusHash
+            | ExchangeKind::Random
+            | ExchangeKind::LocalRandom
+            | ExchangeKind::RecentHistory
+            | ExchangeKind::JmsTopic => self.iter().for_each(found),
             ExchangeKind::Topic => {
                 for pattern in self
                     .patterns

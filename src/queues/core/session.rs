@@ -1,6 +1,7 @@
 //! Connections, their sessions, and consumers.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
 use std::sync::Arc;
 
 use tabmq_base::time::Instant;
@@ -199,7 +200,7 @@ pub(crate) struct Link {
     /// The records of its stream that wait for credit or for the filter. They are kept here because
     /// a reader's credit can't be taken back.
     pub records: VecDeque<OutgoingDelivery>,
-    pub filter: Option<Arc<dyn MessageFilter>>,
+    pub filter: Option<Rc<dyn MessageFilter>>,
     /// True while the filter waits for the clock to move.
     pub is_paused: bool,
 }

@@ -237,19 +237,10 @@ pub(crate) fn chosen_text<'a>(
 /// The type of an exchange that holds messages back.
 const DELAYED: &str = "x-delayed-message";
 
-/// The type by which an exchange routes.
-pub(crate) fn routing_type(spec: &ExchangeSpec) -> &str {
-    let delayed = spec.arguments.get("x-delayed-type").and_then(Value::as_str);
-    delayed
-        .filter(|_| spec.kind == DELAYED)
-        .unwrap_or(&spec.kind)
-}
-
 /// The settings of an exchange.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExchangeSettings {
-    /// How it routes. `Fanout` for the types of RabbitMQ's plugins, such as `x-consistent-hash`,
-    /// which choose among all bindings.
+    /// How it routes. For `x-delayed-message`, that is its `x-delayed-type`.
     pub kind: ExchangeKind,
     /// True for the type `x-delayed-message`, which holds a message back for the ms of its header
     /// `x-delay`.
@@ -283,10 +274,10 @@ impl ExchangeSettings {
             }
         };
 
-        let known = Router::new(kind, &spec.arguments)?
-            .map(|_| ExchangeKind::Fanout)
-            .or(ExchangeKind::parse(kind));
-        let kind = known.ok_or_else(|| refuse(format!("unknown exchange type '{kind}'")))?;
+        let kind = ExchangeKind::parse(kind)
+            .ok_or_else(|| refuse(format!("unknown exchange type '{kind}'")))?;
+        // Making a router checks the arguments of its type.
+        Router::new(kind, &spec.arguments)?;
         let alternate = arguments::exchange_name("alternate-exchange", exchange, &spec.arguments)?
             .or_else(|| policy?.definition.get("alternate-exchange")?.as_str());
         Ok(Self {

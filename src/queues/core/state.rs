@@ -30,7 +30,7 @@ pub struct Queues {
     pub(crate) clients_skew: Skew,
     /// The skew of the queues' own dates, which are `ahead` of the clients'.
     pub(crate) skew: Skew,
-    /// How far a test has moved the queues' clock ahead. See `Advancing`.
+    /// How far a test has moved the queues' clock ahead. See `step_towards`.
     pub(crate) ahead: Duration,
     pub(crate) read_ahead: ReadAhead,
     pub(crate) faults: Faults,
@@ -244,7 +244,7 @@ pub(crate) struct PendingAppend {
 pub(crate) struct Topics {
     /// The topics that exist, each with its number of records.
     pub known: SortedMap<Name, u64>,
-    /// `Some` if the queues are separate from Kafka. See `Separation::kept_topics`.
+    /// `Some` if the queues are separate from Kafka. See `kept_topics`.
     pub kept: Option<tabmq_base::sorted::SortedSet<Name>>,
     /// True while dead letters and shovels wait for the first list after loading, because some may
     /// be for a topic.

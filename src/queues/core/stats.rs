@@ -19,7 +19,6 @@ const STATS: usize = Stat::QueueDeleted as usize + 1;
 
 /// What is counted. Each object uses some of these.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Stat {
     /// Messages that clients have published; for a queue, those that it has let in.
     Published,
@@ -197,7 +196,6 @@ pub(crate) fn next_sample(now: Instant) -> Instant {
 
 /// What a client has chosen for its session. It is only shown.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct SessionMode {
     /// It gets publisher confirms.
     pub confirms: bool,
@@ -209,7 +207,6 @@ pub struct SessionMode {
 
 /// What a client has negotiated for its connection. It is only shown.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Tuning {
     /// The most open sessions.
     pub channel_max: u16,

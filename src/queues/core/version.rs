@@ -7,7 +7,6 @@ use crate::Queues;
 
 /// A release series of RabbitMQ.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum RabbitMqVersion {
     /// 3.13, which also stands for the earlier series of 3.
     V3_13,

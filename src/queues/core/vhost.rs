@@ -7,7 +7,7 @@ use tabmq_base::time::Duration;
 use crate::entry::QueueId;
 use crate::exchange_types::Router;
 use crate::routing::{Bindings, ExchangeKind};
-use crate::settings::{ExchangeSettings, routing_type};
+use crate::settings::ExchangeSettings;
 use crate::stats::Meter;
 use crate::{
     Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, Value, VhostSpec,
@@ -43,7 +43,7 @@ pub(crate) struct Exchange {
 impl Exchange {
     pub fn new(spec: ExchangeSpec, settings: ExchangeSettings) -> Self {
         // `settings` were made from the same arguments, so these are valid.
-        let router = Router::new(routing_type(&spec), &spec.arguments)
+        let router = Router::new(settings.kind, &spec.arguments)
             .ok()
             .flatten()
             .map(Box::new);

@@ -81,7 +81,6 @@ pub struct MessageView<'a> {
 
 /// A message's place in a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct EntryView {
     /// The message's id, which the events use too.
     pub id: MessageId,
@@ -100,7 +99,6 @@ pub struct EntryView {
 
 /// The state of the message in an `EntryView`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum EntryState {
     /// No client gets it until the journal has stored it.
     Pending,

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_queues::jms::{Address, AddressKind, Notice, SubscriberSpec};
-use tabmq_queues::{ConnectionId, ExchangeSpec, JmsSeparation, Name, QueueSpec, Queues, SessionId};
+use tabmq_queues::{ConnectionId, ExchangeSpec, Name, QueueSpec, Queues, SessionId};
 
 use crate::advisory::Advisory;
 use crate::limits::OBJECTS_MAX;

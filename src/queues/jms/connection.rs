@@ -26,7 +26,7 @@ pub enum Progress {
 
 /// The codec of one protocol. It turns frames into calls on the `Client`, and the client's events
 /// into frames.
-pub trait Wire: Debug + DynClone + Send + Sync {
+pub trait Wire: Debug + DynClone {
     /// Handles the next frame of the input.
     fn read(&mut self, link: &mut Link, client: &mut Client, context: &mut Context) -> Progress;
     /// Writes an event.
@@ -50,10 +50,11 @@ pub struct Connection {
     has_received: bool,
 }
 
-/// Tells a connection that a reset has deleted all messages. It is a free function, because a
-/// method of `Connection` would become public API.
-pub fn messages_deleted(connection: &mut Connection, context: &mut Context) {
-    connection.client.free_prefetch(context);
+impl Connection {
+    /// Call it after a reset has deleted all messages.
+    pub fn messages_deleted(&mut self, context: &mut Context) {
+        self.client.free_prefetch(context);
+    }
 }
 
 impl Connection {

@@ -21,10 +21,10 @@ mod producers;
 pub use advisory::Advice;
 pub use broker::Broker;
 pub use client::{
-    Client, ConsumerNumber, Context, Dispatch, Encode, Event, Linked, Login, Sending, Subscription,
+    Client, ConsumerNumber, Context, Dispatch, Encode, Event, Login, Sending, Subscription,
     Verdict, authenticate,
 };
-pub use connection::{Connection, Progress, Wire, messages_deleted};
+pub use connection::{Connection, Progress, Wire};
 pub use error::{Error, Exception};
 pub use link::Link;
 pub use message::{BodyKind, JmsMessage};

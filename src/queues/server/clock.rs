@@ -1,7 +1,7 @@
 //! Advances the queues' clock for a test, from one due time to the next.
 
 use tabmq_base::time::Duration;
-use tabmq_queues::{Advancing, Commit, Queues};
+use tabmq_queues::{Commit, Queues};
 
 /// The most steps in one turn.
 const STEPS_MAX: u32 = 100;

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use tabmq_base::time::Instant;
 use tabmq_client::CallId;
 use tabmq_management::{Request, Response};
-use tabmq_queues::{Commit, Queues, delete_all_messages, note_emptied_topic};
+use tabmq_queues::{Commit, Queues};
 
 use crate::host::Output;
 use crate::requests::unavailable;
@@ -55,8 +55,8 @@ impl Emptying {
             topics.skip_to(now, &starts);
             starts
                 .iter()
-                .for_each(|start| note_emptied_topic(queues, &start.topic));
-            delete_all_messages(queues);
+                .for_each(|start| queues.note_emptied_topic(&start.topic));
+            queues.delete_all_messages();
             sockets.messages_deleted(now, queues);
             self.storing.push((call, Commit::latest(queues)));
         }

@@ -173,7 +173,7 @@ impl ProtocolHandler for tabmq_jms::Connection {
     }
 
     fn messages_deleted(&mut self, context: &mut Context) {
-        tabmq_jms::messages_deleted(self, context);
+        Self::messages_deleted(self, context);
     }
 
     fn end(&mut self, context: &mut Context) {

@@ -6,7 +6,7 @@ use tabmq_client::{CallId, ClientInput, NetOutput};
 use tabmq_management::{Request, Response};
 use tabmq_queues::Event;
 
-use crate::ProtocolKind;
+use crate::Peer;
 
 /// The topic of the journal.
 pub const JOURNAL_TOPIC: &str = tabmq_files::journal::TOPIC;
@@ -30,7 +30,6 @@ pub struct Options {
 
 /// The settings of a server whose journal other processes may use too.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Sharing {
     /// True if it waits while another server is active. Otherwise it takes over.
     pub is_standby: bool,
@@ -63,7 +62,7 @@ pub enum Input {
     Kafka(ClientInput<std::convert::Infallible>),
     /// A client has connected: its socket, its addresses and its protocol. It waits until the
     /// server runs.
-    Accepted(SocketId, String, ProtocolKind),
+    Accepted(SocketId, String, Peer),
     /// Bytes of a client.
     Bytes(SocketId, Bytes),
     /// This many more of the sent bytes have reached the client.

@@ -39,6 +39,6 @@ mod warnings;
 pub use host::{Input, JOURNAL_TOPIC, Options, Output, Sharing, SocketId, State, WINDOW_BYTES};
 pub use journal::Damage;
 pub use protocol::{Peer, ProtocolKind};
-pub use server::{OpenJms, Server, UnderTest};
+pub use server::Server;
 pub use sockets::CONNECTIONS_MAX;
-pub use tabmq_queues::{Limited, Limits, PortUsers, RabbitMqVersion, Separation, faults};
+pub use tabmq_queues::{Limits, PortUsers, RabbitMqVersion, faults};

@@ -44,7 +44,7 @@ pub fn answer(
     let answer = ProgressReport {
         started_at: started_at.0,
         is_blocked: matches!(state, State::Blocked(_)),
-        work: tabmq_queues::progress(queues, name("topic"), name("exchange")),
+        work: queues.progress(name("topic"), name("exchange")),
         topic_readers: topics.progress(),
     };
     // Fails only for a map whose keys are no texts.

@@ -16,73 +16,66 @@ use crate::jobs;
 pub enum ProtocolKind {
     /// AMQP 0-9-1, or AMQP 1.0 in RabbitMQ's dialect. The client's header tells them apart.
     Amqp,
-    /// STOMP 1.0 to 1.2.
+    /// STOMP 1.0 to 1.2 in RabbitMQ's dialect.
+    RabbitMqStomp,
+    /// AMQP 1.0 in ActiveMQ's dialect.
+    ActiveMqAmqp,
+    /// STOMP 1.0 to 1.2 in ActiveMQ's dialect.
     Stomp,
     /// The protocol of ActiveMQ's JMS client.
     OpenWire,
+    /// The protocol of `tabmq/jobs`.
+    Jobs,
 }
 
-/// Every protocol and dialect that the server speaks. It exists because `ProtocolKind` is released,
-/// and can't get new variants.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Dialect {
-    RabbitMqAmqp,
-    RabbitMqStomp,
-    ActiveMqAmqp,
-    ActiveMqStomp,
-    OpenWire,
-    Jobs,
+impl ProtocolKind {
+    /// The protocol that a host calls by this name.
+    pub fn parse(name: &str) -> Option<Self> {
+        Some(match name {
+            "amqp" => Self::Amqp,
+            "rabbitmq-stomp" => Self::RabbitMqStomp,
+            "activemq-amqp" => Self::ActiveMqAmqp,
+            "stomp" => Self::Stomp,
+            "openwire" => Self::OpenWire,
+            "jobs" => Self::Jobs,
+            _ => return None,
+        })
+    }
+
+    /// The port on which a broker usually serves this protocol.
+    pub fn usual_port(self) -> u16 {
+        match self {
+            Self::Amqp | Self::ActiveMqAmqp => 5672,
+            Self::RabbitMqStomp | Self::Stomp => 61613,
+            Self::OpenWire => 61616,
+            Self::Jobs => 0,
+        }
+    }
 }
 
 /// What the host knows of a new socket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Peer {
-    dialect: Dialect,
+    /// The protocol that the client speaks.
+    pub protocol: ProtocolKind,
     /// The host reports the client's end in any case, so AMQP and STOMP need no heartbeats.
     pub is_in_process: bool,
 }
 
 impl Peer {
-    /// A client of the protocol `amqp`, `rabbitmq-stomp`, `activemq-amqp`, `stomp`, `openwire` or
-    /// `jobs`.
-    pub fn speaking(protocol: &str, is_in_process: bool) -> Option<Self> {
-        let dialect = match protocol {
-            "amqp" => Dialect::RabbitMqAmqp,
-            "rabbitmq-stomp" => Dialect::RabbitMqStomp,
-            "activemq-amqp" => Dialect::ActiveMqAmqp,
-            "stomp" => Dialect::ActiveMqStomp,
-            "openwire" => Dialect::OpenWire,
-            "jobs" => Dialect::Jobs,
-            _ => return None,
-        };
-        Some(Self {
-            dialect,
-            is_in_process,
-        })
-    }
-
-    /// The port on which a broker usually serves the client's protocol.
-    pub fn usual_port(&self) -> u16 {
-        match self.dialect {
-            Dialect::RabbitMqAmqp | Dialect::ActiveMqAmqp => 5672,
-            Dialect::RabbitMqStomp | Dialect::ActiveMqStomp => 61613,
-            Dialect::OpenWire => 61616,
-            Dialect::Jobs => 0,
+    /// A client in another process.
+    pub fn remote(protocol: ProtocolKind) -> Self {
+        Self {
+            protocol,
+            is_in_process: false,
         }
     }
-}
 
-impl From<ProtocolKind> for Peer {
-    fn from(kind: ProtocolKind) -> Self {
-        let dialect = match kind {
-            ProtocolKind::Amqp => Dialect::RabbitMqAmqp,
-            ProtocolKind::Stomp => Dialect::ActiveMqStomp,
-            ProtocolKind::OpenWire => Dialect::OpenWire,
-        };
+    /// A client in the server's process.
+    pub fn in_process(protocol: ProtocolKind) -> Self {
         Self {
-            dialect,
-            is_in_process: false,
+            protocol,
+            is_in_process: true,
         }
     }
 }
@@ -142,13 +135,13 @@ impl Protocol {
         id: ConnectionId,
         name: String,
         Peer {
-            dialect,
+            protocol,
             is_in_process,
         }: Peer,
     ) -> Self {
-        let wire: Box<dyn Wire> = match dialect {
-            Dialect::Jobs => return Self::Jobs(Box::new(jobs::Connection::new(id, name))),
-            Dialect::RabbitMqAmqp => {
+        let wire: Box<dyn Wire> = match protocol {
+            ProtocolKind::Jobs => return Self::Jobs(Box::new(jobs::Connection::new(id, name))),
+            ProtocolKind::Amqp => {
                 let mut amqp = tabmq_amqp::Connection::new(now, id, name.clone());
                 if is_in_process {
                     amqp.set_in_process();
@@ -163,13 +156,13 @@ impl Protocol {
                 };
                 return Self::Amqp(Box::new(amqp), Some(Box::new(detection)));
             }
-            Dialect::RabbitMqStomp => {
+            ProtocolKind::RabbitMqStomp => {
                 let stomp = rabbitmq::Connection::new(now, id, name, is_in_process);
                 return Self::RabbitMqStomp(Box::new(stomp));
             }
-            Dialect::ActiveMqAmqp => Box::new(tabmq_amqp1::ActiveMq::new(is_in_process)),
-            Dialect::ActiveMqStomp => Box::new(tabmq_stomp::Stomp::new(is_in_process)),
-            Dialect::OpenWire => Box::<tabmq_openwire::OpenWire>::default(),
+            ProtocolKind::ActiveMqAmqp => Box::new(tabmq_amqp1::ActiveMq::new(is_in_process)),
+            ProtocolKind::Stomp => Box::new(tabmq_stomp::Stomp::new(is_in_process)),
+            ProtocolKind::OpenWire => Box::<tabmq_openwire::OpenWire>::default(),
         };
         Self::Jms(Box::new(tabmq_jms::Connection::new(now, id, name, wire)))
     }
@@ -266,7 +259,7 @@ mod tests {
                     now,
                     ConnectionId(1),
                     String::new(),
-                    ProtocolKind::Amqp.into(),
+                    Peer::remote(ProtocolKind::Amqp),
                 );
                 let mut read = 0;
                 for piece in header.chunks(size) {

@@ -14,10 +14,8 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
 use tabmq_client::ClientOptions;
 use tabmq_client::net::Net;
-use tabmq_queues::faults::{Faulted, Hit, Rule};
-use tabmq_queues::{
-    Advancing, ConnectionId, JmsSeparation, Limited, Limits, Name, PortUsers, Queues, Separation,
-};
+use tabmq_queues::faults::{Hit, Rule};
+use tabmq_queues::{ConnectionId, Limits, Name, PortUsers, Queues};
 
 use crate::brokers::{Brokers, Owner, renumbered};
 use crate::clock::Clock;
@@ -95,69 +93,53 @@ pub struct Server {
     outputs: VecDeque<Output>,
 }
 
-impl Separation for Server {
+impl Server {
+    /// From now on, no topic is a stream, and a new stream's topic begins with `amq.stream.`.
     /// Call it before the first turn.
-    fn separate_from_kafka(&mut self) {
+    pub fn separate_from_kafka(&mut self) {
         self.is_separate_from_kafka = true;
     }
 
-    fn kept_topics(&self) -> Vec<Name> {
+    /// The topics that streams had created under their own names before the separation. The queues
+    /// may keep using them.
+    pub fn kept_topics(&self) -> Vec<Name> {
         self.queues
             .as_ref()
             .map(Queues::kept_topics)
             .unwrap_or_default()
     }
-}
 
-/// Lets a host admit JMS clients without a login. It is a trait so that this method stays out of
-/// the public API: `tabmq::` exports the type, but not the trait.
-pub trait OpenJms {
     /// Lets JMS clients in without a login; other clients still need one. JMS clients in other
-    /// processes can then reach only JMS's own virtual host (`JmsSeparation`), and are refused if
-    /// JMS has none. Call it before the first turn.
-    fn open_jms(&mut self);
-}
-
-impl OpenJms for Server {
-    fn open_jms(&mut self) {
+    /// processes can then reach only JMS's own virtual host, and are refused if JMS has none.
+    /// Call it before the first turn.
+    pub fn open_jms(&mut self) {
         self.allows_anonymous_jms = true;
     }
-}
 
-/// Fault injection and a movable clock, for hosts that run a user's tests. It is a trait so that
-/// these methods stay out of the public API: `tabmq::` exports the type, but not the trait.
-pub trait UnderTest {
     /// Replaces the injected faults.
-    fn set_faults(&mut self, rules: Vec<Rule>);
-    /// Returns the calls that the faults have hit since this was last called.
-    fn take_hits(&mut self) -> Vec<Hit>;
-    /// Moves the queues' clock until it is `ahead` of their clients' clock. Before the queues are
-    /// loaded, it jumps there in one step.
-    fn advance_to(&mut self, ahead: Duration);
-    /// True until all timers that `advance_to` has made due have fired.
-    fn is_advancing(&self) -> bool;
-}
-
-impl UnderTest for Server {
-    fn set_faults(&mut self, rules: Vec<Rule>) {
+    pub fn set_faults(&mut self, rules: Vec<Rule>) {
         *self
             .queues
             .as_mut()
             .map_or(&mut self.fault_rules, |queues| &mut queues.faults().rules) = rules;
     }
 
-    fn take_hits(&mut self) -> Vec<Hit> {
+    /// Returns the calls that the faults have hit since this was last called.
+    pub fn take_hits(&mut self) -> Vec<Hit> {
         self.queues
             .as_mut()
             .map(|queues| std::mem::take(&mut queues.faults().hits))
             .unwrap_or_default()
     }
 
-    fn advance_to(&mut self, ahead: Duration) {
+    /// Moves the queues' clock until it is `ahead` of their clients' clock. Before the queues are
+    /// loaded, it jumps there in one step.
+    pub fn advance_to(&mut self, ahead: Duration) {
         self.clock.target = self.clock.target.max(ahead);
     }
 
-    fn is_advancing(&self) -> bool {
+    /// True until all timers that `advance_to` has made due have fired.
+    pub fn is_advancing(&self) -> bool {
         self.clock.is_moving()
     }
 }
@@ -176,13 +158,12 @@ impl Skewed for Server {
     }
 }
 
-impl Limited for Server {
-    fn set_limits(&mut self, limits: Limits) {
+impl Server {
+    /// Call it before the first turn.
+    pub fn set_limits(&mut self, limits: Limits) {
         self.limits = limits;
     }
-}
 
-impl Server {
     /// A server that begins to load in its first turn.
     pub fn new(now: Instant, options: Options) -> Self {
         let Options {
@@ -317,7 +298,7 @@ impl Server {
                 }
                 None => {}
             },
-            Input::Accepted(id, name, kind) => self.accept(now, id, name, kind.into()),
+            Input::Accepted(id, name, peer) => self.accept(id, name, peer),
             Input::Bytes(id, bytes) => self.receive(id, bytes),
             Input::Written(id, bytes) => {
                 if let Some(queues) = &mut self.queues {
@@ -371,9 +352,7 @@ impl Server {
         }
     }
 
-    /// As `Input::Accepted`, with all that the host knows of the client.
-    pub fn accept(&mut self, now: Instant, socket: SocketId, name: String, peer: Peer) {
-        self.set_time(now);
+    fn accept(&mut self, socket: SocketId, name: String, peer: Peer) {
         self.connections += 1;
 
         if !(self.is_open()

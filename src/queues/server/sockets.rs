@@ -7,7 +7,7 @@ use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_jms::{Broker, Context};
-use tabmq_queues::faults::{Disruption, Faulted};
+use tabmq_queues::faults::Disruption;
 use tabmq_queues::{ConnectionId, PortUsers, Queues, SessionId};
 
 use crate::handler::Block;

@@ -19,7 +19,6 @@ const HANDLE: Value = Value::Uint(0);
 
 /// What the server has sent.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub enum Incoming {
     /// Any performative but a transfer.
     Frame(Fields),

@@ -88,31 +88,19 @@ pub struct Host {
     next_number: u64,
 }
 
-/// The calls that only the npm package makes on a server. They are a trait so that the released
-/// `Host` gets no new methods.
-pub trait PackageCalls {
+impl Host {
     /// As `Host::connect`, for a client of `tabmq/jobs`.
-    fn connect_jobs(&mut self, now: Instant) -> SocketId;
-    /// Calls `UnderTest::advance_to` in the next turn of the server that gets new sockets.
-    fn advance_to(&mut self, ahead: Duration);
-}
-
-impl PackageCalls for Host {
-    fn connect_jobs(&mut self, now: Instant) -> SocketId {
-        self.connect_as(
-            now,
-            Peer::speaking("jobs", true).expect("the server speaks it"),
-        )
+    pub fn connect_jobs(&mut self, now: Instant) -> SocketId {
+        self.connect_as(now, Peer::in_process(ProtocolKind::Jobs))
     }
 
-    fn advance_to(&mut self, ahead: Duration) {
+    /// Calls `Server::advance_to` in the next turn of the server that gets new sockets.
+    pub fn advance_to(&mut self, ahead: Duration) {
         if let Some(process) = self.processes.get_mut(&self.target) {
             process.advance_to(ahead);
         }
     }
-}
 
-impl Host {
     /// A host without a server.
     pub fn new(seed: u64) -> Self {
         Self {
@@ -259,7 +247,7 @@ impl Host {
 
     /// Like `connect`, for any protocol.
     pub fn connect_to(&mut self, now: Instant, protocol: ProtocolKind) -> SocketId {
-        self.connect_as(now, protocol.into())
+        self.connect_as(now, Peer::remote(protocol))
     }
 
     pub(crate) fn connect_as(&mut self, now: Instant, peer: Peer) -> SocketId {
@@ -502,12 +490,12 @@ impl Host {
 
         if let Some(peer) = socket.unaccepted.take() {
             let port = 50_000 + id.0 % 15_000;
-            let server_port = peer.usual_port();
-            process.accept(
+            let server_port = peer.protocol.usual_port();
+            process.push(Input::Accepted(
                 id,
                 format!("127.0.0.1:{port} -> 127.0.0.1:{server_port}"),
                 peer,
-            );
+            ));
         }
 
         while socket.unread < WINDOW_BYTES

@@ -25,6 +25,6 @@ mod stomp;
 
 pub use client::{AmqpClient, Login, Received};
 pub use harness::{CHANNEL, Delivered, Harness, Peer};
-pub use host::{Host, HostEvent, PackageCalls, ServerId};
+pub use host::{Host, HostEvent, ServerId};
 pub use stomp::StompClient;
 pub use tabmq_amqp::method::Method;

@@ -4,7 +4,7 @@ use std::convert::Infallible;
 
 use tabmq_base::time::{Duration, Instant, Skew, Skewed};
 use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
-use tabmq_queue_server::{Input, Output, Peer, Server, SocketId, State, UnderTest};
+use tabmq_queue_server::{Input, Output, Server, State};
 use tabmq_sim::{ClientNotification, ConnectedClient, ToClient, World, connect_with_date};
 
 /// Adapts a queue server to the `Client` trait, so that `ConnectedClient` can connect it with the brokers.
@@ -17,11 +17,10 @@ struct AsClient {
     declines: bool,
 }
 
-/// An input for a server. It extends `Input`, which can't name a dialect or move the clock.
+/// An input for a server. It extends `Input`, which can't move the clock.
 #[derive(Clone)]
 enum ServerInput {
     Input(Input),
-    Socket(SocketId, String, Peer),
     Advance(Duration),
 }
 
@@ -45,9 +44,6 @@ impl Client for AsClient {
                 for input in turn.inputs {
                     match input {
                         ServerInput::Input(input) => self.server.take(now, input),
-                        ServerInput::Socket(id, name, peer) => {
-                            self.server.accept(now, id, name, peer)
-                        }
                         ServerInput::Advance(ahead) => self.server.advance_to(ahead),
                     }
                 }
@@ -129,10 +125,6 @@ impl Process {
 
     pub(crate) fn push(&mut self, input: Input) {
         self.inputs.push(ServerInput::Input(input));
-    }
-
-    pub(crate) fn accept(&mut self, id: SocketId, name: String, peer: Peer) {
-        self.inputs.push(ServerInput::Socket(id, name, peer));
     }
 
     pub(crate) fn advance_to(&mut self, ahead: Duration) {

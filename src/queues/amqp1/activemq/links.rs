@@ -2,7 +2,7 @@
 //! destination that ends with it.
 
 use bytes::Bytes;
-use tabmq_jms::{Address, AddressKind, Client, ConsumerNumber, Context, Linked, Subscription};
+use tabmq_jms::{Address, AddressKind, Client, ConsumerNumber, Context, Subscription};
 use tabmq_queues::Queues;
 
 use super::{ActiveMq, NO_XA};

@@ -3,8 +3,8 @@
 
 use bytes::Bytes;
 use tabmq_jms::{
-    ACTIVEMQ_VERSION, Client, Context, Dispatch, Event, Exception, Linked, Login, Progress,
-    Verdict, Wire, authenticate,
+    ACTIVEMQ_VERSION, Client, Context, Dispatch, Event, Exception, Login, Progress, Verdict, Wire,
+    authenticate,
 };
 
 use super::links::{Link, Role};

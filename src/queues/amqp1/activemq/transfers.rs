@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use tabmq_base::time::Dated;
 use tabmq_jms::limits::PROPERTY_BYTES_MAX;
-use tabmq_jms::{Address, Client, Context, Error, Linked, Sending, Verdict};
+use tabmq_jms::{Address, Client, Context, Error, Sending, Verdict};
 
 use super::inbound::{self, malformed};
 use super::links::{Link, Role, parse_address};

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use tabmq_queues::amqp1::LinkDescription;
-use tabmq_queues::{Binding, Destination, Message, Name, QueueSpec, Queues, SessionId, Termini};
+use tabmq_queues::{Binding, Destination, Message, Name, QueueSpec, Queues, SessionId};
 
 use super::address::Address;
 use super::consume;

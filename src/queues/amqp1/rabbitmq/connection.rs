@@ -7,7 +7,7 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_jms::limits::{UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX};
 use tabmq_queues::flow::{Flow, Stall};
 use tabmq_queues::stats::Tuning;
-use tabmq_queues::{Client, ConnectionId, Output, PortUsers, Queues, RabbitMqVersion, Termini};
+use tabmq_queues::{Client, ConnectionId, Output, PortUsers, Queues, RabbitMqVersion};
 
 use super::convert;
 use super::links::{Context, Links};

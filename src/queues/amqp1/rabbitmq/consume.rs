@@ -1,7 +1,7 @@
 //! A link on which the client consumes.
 
 use bytes::Bytes;
-use tabmq_queues::{ConsumerId, ConsumerSpec, DeliveryId, Links, Queues, SessionId};
+use tabmq_queues::{ConsumerId, ConsumerSpec, DeliveryId, Queues, SessionId};
 
 use super::lenient::warn_of_reserved;
 use super::refusal::Refusal;

@@ -10,9 +10,7 @@ use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_jms::limits::{DRAIN_TIMEOUT, PENDING_ANSWERS_MAX, UNSENT_ANSWER_BYTES_MAX};
-use tabmq_queues::{
-    ConnectionId, ErrorKind, Links as _, Name, Output, Queues, SessionId, Table, Termini,
-};
+use tabmq_queues::{ConnectionId, ErrorKind, Name, Output, Queues, SessionId, Table};
 
 use super::attach::{self, AttachHandler};
 use super::link::{Link, PendingAction, Role};

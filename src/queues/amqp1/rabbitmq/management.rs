@@ -154,7 +154,7 @@ impl Call<'_> {
             .queue(self.vhost, name)
             .is_some_and(|queue| queue.is_declared);
         self.queues.declare_queue(self.session, name, Some(spec))?;
-        tabmq_queues::warn_of_transient_queue(self.queues, self.session, name);
+        self.queues.warn_of_transient_queue(self.session, name);
         Ok((if exists { "200" } else { "201" }, self.describe(name)))
     }
 

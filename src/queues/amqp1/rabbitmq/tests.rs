@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_queues::{ConnectionId, Limited, Limits, Options, Queues, TopicRequest};
+use tabmq_queues::{ConnectionId, Limits, Options, Queues, TopicRequest};
 
 use super::Connection;
 use crate::frame;

@@ -8,7 +8,6 @@ pub struct Condition(&'static str);
 
 /// A condition with its cause.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct Error {
     /// What clients match.
     pub condition: Condition,

@@ -7,7 +7,6 @@ use super::error::{Condition, Error};
 
 /// The fields of a composite type, such as a performative. A field that is missing is null.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct Fields {
     /// The descriptor, from `code`.
     pub code: u64,

@@ -8,7 +8,6 @@ use super::code;
 /// A value of AMQP 1.0's type system. Strings and binaries share the bytes that they were read
 /// from.
 #[derive(Debug, Clone, Default, PartialEq)]
-#[non_exhaustive]
 #[expect(missing_docs, reason = "the types of the specification")]
 pub enum Value {
     #[default]

@@ -7,29 +7,21 @@ use crate::Queues;
 use crate::entry::NEVER;
 use crate::shovel::ShovelId;
 
-/// Lets a test move the queues' clock ahead of their clients'. It is a trait so that the released
-/// types get no new methods.
-pub trait Advancing {
+impl Queues {
     /// How much later it is for the queues than for their clients.
-    fn ahead(&self) -> Duration;
-    /// Sets `ahead` without intermediate steps, for queues that have just been loaded.
-    fn jump_to(&mut self, ahead: Duration);
-    /// Advances to the next time at which something is due, at most to `ahead`. Returns false, and
-    /// does not advance, while earlier work is still in progress.
-    fn step_towards(&mut self, ahead: Duration) -> bool;
-}
-
-impl Advancing for Queues {
-    fn ahead(&self) -> Duration {
+    pub fn ahead(&self) -> Duration {
         self.ahead
     }
 
-    fn jump_to(&mut self, ahead: Duration) {
+    /// Sets `ahead` without intermediate steps, for queues that have just been loaded.
+    pub fn jump_to(&mut self, ahead: Duration) {
         self.end_read_ahead();
         self.set_ahead(ahead);
     }
 
-    fn step_towards(&mut self, ahead: Duration) -> bool {
+    /// Advances to the next time at which something is due, at most to `ahead`. Returns false, and
+    /// does not advance, while earlier work is still in progress.
+    pub fn step_towards(&mut self, ahead: Duration) -> bool {
         let mut next = NEVER;
         for queue in self.queues.values() {
             if !queue.leaving.is_empty() || queue.dead.window.iter().any(|letter| letter.is_leased)
@@ -64,9 +56,7 @@ impl Advancing for Queues {
         self.run();
         true
     }
-}
 
-impl Queues {
     fn set_ahead(&mut self, ahead: Duration) {
         let skew = self.skew();
         self.ahead = ahead;

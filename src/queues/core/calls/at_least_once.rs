@@ -12,7 +12,7 @@ use tabmq_base::time::Duration;
 use super::dispatch::{BYTES_PER_WORK_UNIT, WORK_PER_TICK_MAX};
 use super::publish::Origin;
 use crate::dead_letters::Letter;
-use crate::death::{Death, dead_letter_under, is_cycle};
+use crate::death::{Death, dead_letter, is_cycle};
 use crate::entry::QueueId;
 use crate::queue::{LeavingEntry, Queue};
 use crate::state::Timer;
@@ -291,7 +291,7 @@ impl Queues {
             key: queue.settings.dead_letter_key.clone(),
             has_died_before: letter.entry.has_died,
         };
-        let message = dead_letter_under(self.limits.version, old, death);
+        let message = dead_letter(self.limits.version, old, death);
         let vhost = self.vhosts.get(&queue.vhost)?;
         let mut route = vhost.route(
             &message.exchange,

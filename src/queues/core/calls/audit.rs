@@ -58,20 +58,17 @@ impl Queues {
 
     /// Adds a warning, unless this subject has had one. `kind` is a plural noun that names a group
     /// of warnings, and each group has a limited size.
-    #[doc(hidden)]
     pub fn warn(&mut self, kind: &'static str, subject: &str, text: &str) {
         self.warnings
             .add(kind, subject.into(), format_args!("{text}"));
     }
 
     /// Warns if a setting is unknown, or never has an effect.
-    #[doc(hidden)]
     pub fn audit_setting(&mut self, place: Place, name: &str, owner: &dyn Display) {
         self.warnings.audit(place, name, owner);
     }
 
     /// Warns that this use of a setting has no effect.
-    #[doc(hidden)]
     pub fn ignore_setting(&mut self, place: Place, name: &str, owner: &dyn Display) {
         self.warnings.ignored(place, name, owner);
     }
@@ -123,7 +120,7 @@ impl Queues {
     pub(super) fn audit_exchange(&mut self, resource: Resource, exchange: &Exchange) {
         for (name, _) in named_entries(&exchange.spec.arguments) {
             if name == "x-delayed-type" && !exchange.settings.is_delayed
-                || !Router::reads(exchange.router.as_deref(), &name)
+                || !Router::reads(exchange.settings.kind, &name)
             {
                 self.warnings.ignored(Place::Exchange, &name, &resource);
             } else {

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::jobs::keep_place;
 use super::publish::{Origin, Placement};
-use crate::death::{Death, dead_letter_under, is_cycle, unrejected_deaths};
+use crate::death::{Death, dead_letter, is_cycle, unrejected_deaths};
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::jms::{SCHEDULER, fields};
 use crate::mutation::{Mutation, mutated};
@@ -473,7 +473,7 @@ impl Queues {
                     key,
                     has_died_before,
                 };
-                (exchange, dead_letter_under(self.limits.version, old, death))
+                (exchange, dead_letter(self.limits.version, old, death))
             }
         };
 

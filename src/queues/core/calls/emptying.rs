@@ -7,31 +7,35 @@ use crate::queue::Role;
 use crate::session::PendingOutput;
 use crate::{DropReason, Queues, SessionId};
 
-/// Deletes all messages, even those that clients hold: settling one of those later has no effect.
-/// The records of streams stay.
-pub fn delete_all_messages(queues: &mut Queues) {
-    for id in Vec::from_iter(queues.queues.keys().copied()) {
-        queues.empty_queue(id);
+impl Queues {
+    /// Deletes all messages, even those that clients hold: settling one of those later has no effect.
+    /// The records of streams stay.
+    pub fn delete_all_messages(&mut self) {
+        for id in Vec::from_iter(self.queues.keys().copied()) {
+            self.empty_queue(id);
+        }
+        for id in Vec::from_iter(self.sessions.keys().copied()) {
+            self.forget_deliveries(id);
+        }
+        // `drained` must not blame the next test for how the last one's messages were acknowledged.
+        for consumer in self.consumers.values_mut() {
+            consumer.served_before_reset = consumer.served_at;
+        }
+        for session in self.sessions.values_mut() {
+            session.has_acked_outside_transaction = false;
+        }
+        self.empty_shovels();
+        self.empty_histories();
+        self.run();
     }
-    for id in Vec::from_iter(queues.sessions.keys().copied()) {
-        queues.forget_deliveries(id);
-    }
-    // `drained` must not blame the next test for how the last one's messages were acknowledged.
-    for consumer in queues.consumers.values_mut() {
-        consumer.served_before_reset = consumer.served_at;
-    }
-    for session in queues.sessions.values_mut() {
-        session.has_acked_outside_transaction = false;
-    }
-    queues.empty_shovels();
-    queues.empty_histories();
-    queues.run();
 }
 
-/// Sets a topic's record count to 0 at once, without waiting for the next list of topics.
-pub fn note_emptied_topic(queues: &mut Queues, topic: &str) {
-    if let Some(records) = queues.topics.known.get_mut(topic) {
-        *records = 0;
+impl Queues {
+    /// Sets a topic's record count to 0 at once, without waiting for the next list of topics.
+    pub fn note_emptied_topic(&mut self, topic: &str) {
+        if let Some(records) = self.topics.known.get_mut(topic) {
+            *records = 0;
+        }
     }
 }
 

@@ -141,9 +141,9 @@ impl Queues {
         }
 
         let rank = router.and_then(|router| router.rank(&binding));
-        let reads_arguments = exchange.settings.kind == ExchangeKind::Headers
-            || matches!(router, Some(Router::JmsTopic(_)));
-        let has_history = matches!(router, Some(Router::RecentHistory(_)));
+        let kind = exchange.settings.kind;
+        let reads_arguments = matches!(kind, ExchangeKind::Headers | ExchangeKind::JmsTopic);
+        let has_history = kind == ExchangeKind::RecentHistory;
         if !reads_arguments && !binding.arguments.0.is_empty() {
             let owner = format!("a binding from {}", exchange_named(&client.vhost, &source));
             self.warnings.ignored(Place::Binding, "arguments", &owner);

@@ -9,18 +9,20 @@ use super::jms::addressed;
 use super::jobs::JobQueue;
 use super::shovels::SHOVEL_PROTOCOL;
 use crate::entry::QueueId;
-use crate::faults::{Api, Disruption, Effect, Faulted, Faults, Hit, REFUSAL};
+use crate::faults::{Api, Disruption, Effect, Faults, Hit, REFUSAL};
 use crate::jms::Address;
 use crate::{
     Client, ConnectionId, DeliveryId, Error, ErrorKind, Message, Name, Outcome, Queues, SessionId,
 };
 
-impl Faulted for Queues {
-    fn faults(&mut self) -> &mut Faults {
+impl Queues {
+    /// The injected faults.
+    pub fn faults(&mut self) -> &mut Faults {
         &mut self.faults
     }
 
-    fn refuses_send(&mut self, session: SessionId, to: &Address, message: &Message) -> bool {
+    /// True if a fault refuses a message of JMS, which then must not be sent.
+    pub fn refuses_send(&mut self, session: SessionId, to: &Address, message: &Message) -> bool {
         let Some(vhost) = self
             .vhosts
             .get(self.jms.vhost())
@@ -33,7 +35,8 @@ impl Faulted for Queues {
         self.refuses_publish(session, &message.exchange, &route.queues)
     }
 
-    fn loses_acks(
+    /// True if a fault loses these acks of a transaction, which then must not be committed.
+    pub fn loses_acks(
         &mut self,
         session: SessionId,
         deliveries: impl Iterator<Item = DeliveryId>,
@@ -41,9 +44,7 @@ impl Faulted for Queues {
         !self.faults.rules.is_empty()
             && self.fault_of_acks(session, &Vec::from_iter(deliveries)) == Some(Effect::Reject)
     }
-}
 
-impl Queues {
     pub(super) fn check_connect(
         &mut self,
         connection: ConnectionId,

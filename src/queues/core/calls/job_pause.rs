@@ -12,7 +12,6 @@ const BACKOFF_MS: (u64, u64) = (100, 60_000);
 /// Whether a job queue is paused. No job is delivered while `is_manual` is true, or while there is
 /// a `refusal`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct JobPause {
     /// Grows with each change. It follows the clock, so revisions of two servers can be compared.
     pub revision: u64,

@@ -36,7 +36,6 @@ impl Queues {
     }
 
     /// True if a response or a delivery waits for a commit, a read or a topic.
-    #[doc(hidden)]
     pub fn has_waiting_outputs(&self) -> bool {
         !(self.work_list.waiting_sessions.is_empty()
             && self.work_list.syncs.is_empty()

@@ -1,6 +1,14 @@
-//! Sessions that go by a link's credit.
+//! Sessions with one consumer that goes by a link's credit.
+//!
+//! In a quorum queue, `close_session` and `disconnect` count a failure for each delivery that such
+//! a session holds, as RabbitMQ does when a session or a connection ends in any way. For a mere
+//! detach, requeue them first.
+//!
+//! For direct reply-to, `consume` the queue `amq.rabbitmq.reply-to` with `no_ack`. `queue_of` then
+//! gives the name to which any session publishes replies, through the default exchange. A passive
+//! declaration of that name tells whether it still exists.
 
-use std::sync::Arc;
+use std::rc::Rc;
 
 use super::checks::detach;
 use super::dispatch::WORK_PER_TICK_MAX;
@@ -8,7 +16,7 @@ use crate::amqp1::TYPED;
 use crate::session::{HeldDelivery, Link, PendingOutput};
 use crate::store::{AMENDED_BYTES_MAX, ANNOTATIONS_MAX};
 use crate::{
-    ConsumerId, DeliveryId, Links, MessageFilter, Outcome, Queues, ReaderId, SessionId, Table,
+    ConsumerId, DeliveryId, MessageFilter, Outcome, Queues, ReaderId, SessionId, Table,
     TopicRequest,
 };
 
@@ -17,8 +25,14 @@ const STEPS_PER_ENTRY: u64 = 64;
 /// The beginnings of the headers that the server relies on, which no annotation replaces.
 const RESERVED: [&str; 4] = ["x-tabmq-", "x-jms-", "x-job-", "x-death"];
 
-impl Links for Queues {
-    fn set_credit(&mut self, id: SessionId, credit: u32) {
+impl Queues {
+    /// Sets how many more `Output::Delivery` the session may get, including those that already
+    /// wait. Excess deliveries go back as if they were never sent, but count as redelivered if
+    /// another session has got later messages, or the queue is full. Settling returns no credit.
+    ///
+    /// The first call must precede `consume`. The consumer of a stream then needs no prefetch, and
+    /// may have `no_ack`.
+    pub fn set_credit(&mut self, id: SessionId, credit: u32) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
         };
@@ -34,7 +48,9 @@ impl Links for Queues {
         self.run();
     }
 
-    fn drain(&mut self, id: SessionId) {
+    /// Asks for one `Output::Barrier`, after all that is available within the credit. The credit
+    /// stays, so call `set_credit` then. Other barriers may overtake it.
+    pub fn drain(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
         };
@@ -58,7 +74,11 @@ impl Links for Queues {
         }
     }
 
-    fn modify(
+    /// Settles deliveries by requeueing them, or with `is_undeliverable` by rejecting them. Only a
+    /// quorum queue counts a failure, and keeps the annotations that begin with `x-`, which become
+    /// headers of its later deliveries and of its dead letter. Annotations beyond the limits give a
+    /// warning. The outcome `rejected` has failed and is undeliverable.
+    pub fn modify(
         &mut self,
         id: SessionId,
         deliveries: &[DeliveryId],
@@ -121,20 +141,21 @@ impl Links for Queues {
         self.settle_with(id, deliveries, outcome, true);
     }
 
-    fn set_filter(&mut self, consumer: ConsumerId, filter: Arc<dyn MessageFilter>) {
+    /// Gives a stream's consumer only the messages that match. Call it before `start`.
+    pub fn set_filter(&mut self, consumer: ConsumerId, filter: Rc<dyn MessageFilter>) {
         if let Some(link) = self.link_of(consumer) {
             link.filter = Some(filter);
         }
     }
 
-    fn caught_up(&mut self, reader: ReaderId, requests: u32) {
+    /// For the server: answers `requests` of the `TopicRequest::Credit` for 0 records. The reader
+    /// has given all records that its topic had when they were made.
+    pub fn caught_up(&mut self, reader: ReaderId, requests: u32) {
         if let Some(link) = self.link_of(ConsumerId(reader.0)) {
             link.unanswered = link.unanswered.saturating_sub(requests);
         }
     }
-}
 
-impl Queues {
     /// Call it before the entry returns or dies, which stores the count.
     pub(super) fn count_failure(&mut self, held: &HeldDelivery) {
         if self

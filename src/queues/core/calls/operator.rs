@@ -167,7 +167,6 @@ impl Queues {
 
     /// Refuses a policy with which this user could dead-letter the records of a topic that the user
     /// may not read.
-    #[doc(hidden)]
     pub fn permit_policy(&self, vhost: &str, user: &str, policy: &Policy) -> Result<(), Error> {
         let client = Client {
             user: user.into(),

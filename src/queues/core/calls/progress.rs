@@ -18,7 +18,6 @@ const JOBS_MAX: usize = 5;
 /// The state of all queues.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Progress<'a> {
     is_moving: bool,
     jms_vhost: &'a str,
@@ -79,48 +78,45 @@ struct ClientProgress<'a> {
     is_shovel: bool,
 }
 
-/// Describes all queues, and marks those that get the messages of the JMS topic `topic` or of the
-/// exchange `exchange`. Either name may be empty.
-pub fn progress<'a>(queues: &'a Queues, topic: &str, exchange: &str) -> Progress<'a> {
-    let mut bound = SortedSet::new();
-    let mut exchanges = Vec::new();
-    for (name, vhost) in &queues.vhosts {
-        if !topic.is_empty() {
-            bound.extend(
-                subscriptions_of(vhost, topic)
-                    .into_iter()
-                    .map(|queue| (&**name, queue)),
-            );
+impl Queues {
+    /// Describes all queues, and marks those that get the messages of the JMS topic `topic` or of the
+    /// exchange `exchange`. Either name may be empty.
+    pub fn progress<'a>(&'a self, topic: &str, exchange: &str) -> Progress<'a> {
+        let mut bound = SortedSet::new();
+        let mut exchanges = Vec::new();
+        for (name, vhost) in &self.vhosts {
+            if !topic.is_empty() {
+                bound.extend(
+                    subscriptions_of(vhost, topic)
+                        .into_iter()
+                        .map(|queue| (&**name, queue)),
+                );
+            }
+            if !exchange.is_empty() {
+                bound.extend(
+                    queues_behind(vhost, exchange)
+                        .into_iter()
+                        .map(|queue| (&**name, queue)),
+                );
+                exchanges.extend(vhost.exchanges.keys().map(|name| &**name));
+            }
         }
-        if !exchange.is_empty() {
-            bound.extend(
-                queues_behind(vhost, exchange)
-                    .into_iter()
-                    .map(|queue| (&**name, queue)),
-            );
-            exchanges.extend(vhost.exchanges.keys().map(|name| &**name));
+
+        let shown = self.queues.values().filter(|queue| {
+            !queue.is_delay()
+                && !has_only_advisories(queue)
+                && (queue.is_declared() || !queue.consumers.is_empty())
+        });
+        let shown = shown
+            .map(|queue| describe(self, queue, bound.contains(&(&*queue.vhost, &*queue.name))));
+
+        Progress {
+            is_moving: is_moving(self),
+            jms_vhost: self.jms.vhost(),
+            topics: self.jms.topics.keys().map(|name| &**name).collect(),
+            exchanges,
+            queues: shown.collect(),
         }
-    }
-
-    let shown = queues.queues.values().filter(|queue| {
-        !queue.is_delay()
-            && !has_only_advisories(queue)
-            && (queue.is_declared() || !queue.consumers.is_empty())
-    });
-    let shown = shown.map(|queue| {
-        describe(
-            queues,
-            queue,
-            bound.contains(&(&*queue.vhost, &*queue.name)),
-        )
-    });
-
-    Progress {
-        is_moving: is_moving(queues),
-        jms_vhost: queues.jms.vhost(),
-        topics: queues.jms.topics.keys().map(|name| &**name).collect(),
-        exchanges,
-        queues: shown.collect(),
     }
 }
 

@@ -7,19 +7,9 @@ use super::streams::SEPARATE;
 use crate::queue::Role;
 use crate::{Name, Queues, ReaderId, TopicRequest};
 
-/// Lets a host keep the queues apart from Kafka's topics. It is a trait so that these methods stay
-/// out of the public API: `tabmq::` exports the type, but not the trait.
-pub trait Separation {
+impl Queues {
     /// From now on, no topic is a stream, and a new stream's topic begins with `amq.stream.`.
-    fn separate_from_kafka(&mut self);
-
-    /// The topics that streams had created under their own names before the separation. The queues
-    /// may keep using them.
-    fn kept_topics(&self) -> Vec<Name>;
-}
-
-impl Separation for Queues {
-    fn separate_from_kafka(&mut self) {
+    pub fn separate_from_kafka(&mut self) {
         let owned = self.queues.values().filter(|it| {
             matches!(
                 it.role,
@@ -35,12 +25,12 @@ impl Separation for Queues {
         self.topics.kept = Some(kept.cloned().collect());
     }
 
-    fn kept_topics(&self) -> Vec<Name> {
+    /// The topics that streams had created under their own names before the separation. The queues
+    /// may keep using them.
+    pub fn kept_topics(&self) -> Vec<Name> {
         self.topics.kept.iter().flatten().cloned().collect()
     }
-}
 
-impl Queues {
     pub(super) fn is_separate(&self) -> bool {
         self.topics.kept.is_some()
     }

@@ -3,31 +3,9 @@
 use crate::amqp1::LinkDescription;
 use crate::{DeliveryId, Error, ErrorKind, Name, QueueSpec, Queues, SessionId};
 
-/// The calls of a session that stands for one AMQP 1.0 link. It is a trait so that the released
-/// types get no new methods.
-pub trait Termini {
+impl Queues {
     /// Declares an exclusive queue with a generated name.
-    fn declare_dynamic(&mut self, session: SessionId) -> Result<Name, Error>;
-
-    /// Watches a queue: when it is deleted, the session gets `Output::Failed` with `NotFound`. The
-    /// session's number must not be reused, because the watch outlives the session.
-    fn watch_queue(&mut self, session: SessionId, queue: &str);
-
-    /// The deliveries that a session has not settled, oldest first.
-    fn unsettled(&self, session: SessionId) -> Vec<DeliveryId>;
-
-    /// Stores the link's description for `link_description`.
-    fn describe_link(&mut self, session: SessionId, description: LinkDescription);
-
-    /// `None` for a session that is no link of RabbitMQ's dialect.
-    fn link_description(&self, session: SessionId) -> Option<&LinkDescription>;
-
-    /// The host's `max_message_size`, in bytes.
-    fn message_bytes_max(&self) -> usize;
-}
-
-impl Termini for Queues {
-    fn declare_dynamic(&mut self, session: SessionId) -> Result<Name, Error> {
+    pub fn declare_dynamic(&mut self, session: SessionId) -> Result<Name, Error> {
         let spec = QueueSpec {
             exclusive: true,
             ..QueueSpec::default()
@@ -37,7 +15,9 @@ impl Termini for Queues {
         Ok(self.queues[&id].name.clone())
     }
 
-    fn watch_queue(&mut self, session: SessionId, queue: &str) {
+    /// Watches a queue: when it is deleted, the session gets `Output::Failed` with `NotFound`. The
+    /// session's number must not be reused, because the watch outlives the session.
+    pub fn watch_queue(&mut self, session: SessionId, queue: &str) {
         let id = self
             .sessions
             .get(&session)
@@ -50,28 +30,30 @@ impl Termini for Queues {
         }
     }
 
-    fn unsettled(&self, session: SessionId) -> Vec<DeliveryId> {
+    /// The deliveries that a session has not settled, oldest first.
+    pub fn unsettled(&self, session: SessionId) -> Vec<DeliveryId> {
         self.sessions.get(&session).map_or(Vec::new(), |it| {
             it.held.iter().map(|held| held.id).collect()
         })
     }
 
-    fn describe_link(&mut self, session: SessionId, description: LinkDescription) {
+    /// Stores the link's description for `link_description`.
+    pub fn describe_link(&mut self, session: SessionId, description: LinkDescription) {
         if let Some(session) = self.sessions.get_mut(&session) {
             session.description = Some(Box::new(description));
         }
     }
 
-    fn link_description(&self, session: SessionId) -> Option<&LinkDescription> {
+    /// `None` for a session that is no link of RabbitMQ's dialect.
+    pub fn link_description(&self, session: SessionId) -> Option<&LinkDescription> {
         self.sessions.get(&session)?.description.as_deref()
     }
 
-    fn message_bytes_max(&self) -> usize {
+    /// The host's `max_message_size`, in bytes.
+    pub fn message_bytes_max(&self) -> usize {
         self.limits.body_bytes
     }
-}
 
-impl Queues {
     pub(super) fn tell_of_deletion(&mut self, watchers: &[SessionId]) {
         for session in watchers {
             self.fail(

@@ -155,18 +155,6 @@ impl Queues {
             .map(|entry| self.message_view(entry))
     }
 
-    /// A queue's messages that wait for their ack, or are on their way to a client, oldest first.
-    pub fn unacked_messages<'a>(
-        &'a self,
-        vhost: &str,
-        queue: &str,
-    ) -> impl Iterator<Item = MessageView<'a>> + use<'a> {
-        self.lookup(vhost, queue)
-            .into_iter()
-            .flat_map(|queue| queue.held.iter())
-            .map(|entry| self.message_view(entry))
-    }
-
     /// The consumers in a virtual host, without those of direct replies.
     pub fn consumers<'a>(
         &'a self,

@@ -1,5 +1,5 @@
-//! The exchange types of RabbitMQ's plugins. `ExchangeKind` is a released enum that can't grow, so
-//! their settings say `Fanout`, and a `Router` decides which bindings get a message.
+//! The exchange types of RabbitMQ's plugins. A `Router` holds the state with which such an exchange
+//! decides which bindings get a message.
 
 mod erlang;
 mod history;

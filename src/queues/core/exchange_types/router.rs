@@ -1,7 +1,7 @@
 //! How each of the plugins' exchange types checks its arguments and bindings, and routes.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use tabmq_base::rng::Rng;
@@ -12,6 +12,7 @@ use super::jms_topic::{self, TopicSelector};
 use super::slots::{Slots, weight};
 use crate::arguments::QueueType;
 use crate::codec::write_table;
+use crate::routing::ExchangeKind;
 use crate::{Binding, Destination, Error, ErrorKind, Message, Table, Value};
 
 const HASH_HEADER: &str = "hash-header";
@@ -36,28 +37,13 @@ pub(crate) enum Router {
     ModulusHash(Slots),
     Random {
         is_local: bool,
-        rng: SharedRng,
+        /// The seed of the next choice. It is in a cell because routing only borrows the virtual
+        /// host.
+        seed: Cell<u64>,
         slots: Slots,
     },
     RecentHistory(History),
     JmsTopic(BTreeMap<Binding, TopicSelector>),
-}
-
-/// A random generator that works through a shared reference, because routing only borrows the
-/// virtual host. It is atomic because a `Cell` would not be `Sync`.
-#[derive(Debug, Default)]
-pub(crate) struct SharedRng(AtomicU64);
-
-impl SharedRng {
-    fn below(&self, bound: u64) -> u64 {
-        Rng::new(self.0.fetch_add(1, Ordering::Relaxed)).below(bound)
-    }
-}
-
-impl Clone for SharedRng {
-    fn clone(&self) -> Self {
-        Self(self.0.load(Ordering::Relaxed).into())
-    }
 }
 
 fn refuse<T>(text: impl Into<String>) -> Result<T, Error> {
@@ -66,29 +52,34 @@ fn refuse<T>(text: impl Into<String>) -> Result<T, Error> {
 
 impl Router {
     /// The router of an exchange type. `None` if the type does not come from a plugin.
-    pub fn new(kind: &str, arguments: &Table) -> Result<Option<Self>, Error> {
+    pub fn new(kind: ExchangeKind, arguments: &Table) -> Result<Option<Self>, Error> {
         let random = |is_local| Self::Random {
             is_local,
-            rng: SharedRng::default(),
+            seed: Cell::default(),
             slots: Slots::default(),
         };
         Ok(Some(match kind {
-            "x-consistent-hash" => {
+            ExchangeKind::ConsistentHash => {
                 Self::ConsistentHash(HashInput::of(arguments)?, Slots::weighted())
             }
-            "x-modulus-hash" => Self::ModulusHash(Slots::default()),
-            "x-random" => random(false),
-            "x-local-random" => random(true),
-            "x-recent-history" => Self::RecentHistory(History::new(history_length(arguments)?)),
-            "x-jms-topic" => Self::JmsTopic(BTreeMap::new()),
-            _ => return Ok(None),
+            ExchangeKind::ModulusHash => Self::ModulusHash(Slots::default()),
+            ExchangeKind::Random => random(false),
+            ExchangeKind::LocalRandom => random(true),
+            ExchangeKind::RecentHistory => {
+                Self::RecentHistory(History::new(history_length(arguments)?))
+            }
+            ExchangeKind::JmsTopic => Self::JmsTopic(BTreeMap::new()),
+            ExchangeKind::Direct
+            | ExchangeKind::Fanout
+            | ExchangeKind::Topic
+            | ExchangeKind::Headers => return Ok(None),
         }))
     }
 
     /// Seeds a random exchange. Other types draw nothing from `source`.
     pub fn seed(&mut self, source: &mut Rng) {
-        if let Self::Random { rng, .. } = self {
-            *rng = SharedRng(source.next_u64().into());
+        if let Self::Random { seed, .. } = self {
+            seed.set(source.next_u64());
         }
     }
 
@@ -98,16 +89,16 @@ impl Router {
 
     /// Takes back a random exchange's last choice, so that it makes the same one again.
     pub fn undo_draw(&self) {
-        if let Self::Random { rng, .. } = self {
-            rng.0.fetch_sub(1, Ordering::Relaxed);
+        if let Self::Random { seed, .. } = self {
+            seed.set(seed.get().wrapping_sub(1));
         }
     }
 
     /// False for an exchange argument that belongs to another type.
-    pub fn reads(router: Option<&Self>, argument: &str) -> bool {
+    pub fn reads(kind: ExchangeKind, argument: &str) -> bool {
         match argument {
-            HASH_HEADER | HASH_PROPERTY => matches!(router, Some(Self::ConsistentHash(..))),
-            HISTORY_LENGTH => matches!(router, Some(Self::RecentHistory(_))),
+            HASH_HEADER | HASH_PROPERTY => kind == ExchangeKind::ConsistentHash,
+            HISTORY_LENGTH => kind == ExchangeKind::RecentHistory,
             _ => true,
         }
     }
@@ -202,7 +193,9 @@ impl Router {
             Self::ModulusHash(slots) => {
                 slots.pick(|count| u64::from(erlang::hash_list(keys)) % count)
             }
-            Self::Random { rng, slots, .. } => slots.pick(|count| rng.below(count)),
+            Self::Random { seed, slots, .. } => {
+                slots.pick(|count| Rng::new(seed.replace(seed.get().wrapping_add(1))).below(count))
+            }
             Self::RecentHistory(_) => {
                 return bindings.map(|binding| &binding.destination).for_each(visit);
             }

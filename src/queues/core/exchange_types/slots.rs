@@ -1,7 +1,7 @@
 //! The bindings of an exchange that picks one of them, as a row of numbered buckets.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
 
 use tabmq_base::sorted::SortedSet;
 
@@ -19,7 +19,7 @@ pub(crate) struct Slots {
     last_rank: u64,
     /// Each destination with the end of its buckets. It is built on demand, so that many changes in
     /// a row cost one pass.
-    row: OnceLock<Vec<(u64, Destination)>>,
+    row: OnceCell<Vec<(u64, Destination)>>,
 }
 
 /// The number in a binding key.

@@ -19,11 +19,11 @@ use tabmq_selector::Selector;
 pub use address::{Address, AddressKind};
 pub use budget::SelectorBudget;
 
-use crate::{DeliveryId, Error, ErrorKind, Message, Name, Queues, SessionId, Table, Value};
+use crate::{Error, ErrorKind, Message, Name, Table, Value};
 
 /// The virtual host of all destinations, unless JMS is separated into `OWN_VHOST`.
 pub const VHOST: &str = "/";
-/// The virtual host of a separated JMS (see `JmsSeparation`). This name is in stored data.
+/// The virtual host of a separated JMS (see `Queues::separate_jms`). This name is in stored data.
 pub(crate) const OWN_VHOST: &str = "tabmq-activemq";
 /// The queue for persistent messages that were rejected or have expired in a queue without a
 /// dead-letter exchange.
@@ -128,17 +128,6 @@ pub fn parse_selector(text: &str) -> Result<Option<Selector>, Error> {
     Selector::parse(text).map_err(|why| {
         ErrorKind::PreconditionFailed.because(format!("Invalid selector: {}", why.0))
     })
-}
-
-/// Returns deliveries to their queues without counting them as delivered. `were_sent` is only for
-/// the events.
-pub fn give_back(
-    queues: &mut Queues,
-    session: SessionId,
-    deliveries: &[DeliveryId],
-    were_sent: bool,
-) {
-    queues.return_unseen(session, deliveries, were_sent);
 }
 
 /// The state that JMS adds to the queues.

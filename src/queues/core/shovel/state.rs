@@ -146,7 +146,6 @@ impl Transfer {
 
 /// A shovel's status.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct ShovelView<'a> {
     /// The name of its parameter.
     pub name: &'a Name,

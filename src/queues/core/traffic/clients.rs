@@ -22,7 +22,6 @@ const MANAGEMENT: ConnectionId = ConnectionId(0);
 
 /// A client, as a recording names it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Party {
     /// 0 for the management API.
     pub connection: ConnectionId,
@@ -40,7 +39,6 @@ pub struct Party {
 
 /// Numbers of messages.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Counts {
     /// The published messages, including the unroutable ones.
     pub published: u64,
@@ -56,7 +54,6 @@ pub struct Counts {
 
 /// What a client publishes to one place, or consumes from one queue.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Flow {
     /// `None` if it consumes.
     pub exchange: Option<Name>,
@@ -68,7 +65,6 @@ pub struct Flow {
 
 /// One client.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct ClientTraffic {
     /// Who it is.
     pub party: Arc<Party>,

@@ -19,7 +19,6 @@ const VALUE_BYTES: usize = 64;
 
 /// A message and what has happened to it.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Recorded {
     /// The message's id, which the events use too.
     pub id: MessageId,
@@ -44,7 +43,6 @@ pub struct Recorded {
 
 /// A message with at most `BODY_BYTES_MAX` of its body.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Content {
     /// The message, which keeps no larger buffer alive.
     pub message: Arc<Message>,
@@ -54,7 +52,6 @@ pub struct Content {
 
 /// How a message came into its queues.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Routing {
     /// `None` if the server has made it.
     pub sender: Option<Arc<Party>>,
@@ -74,7 +71,6 @@ pub struct Routing {
 
 /// Something that has happened to a message.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Step {
     /// When.
     pub at: Instant,
@@ -86,7 +82,6 @@ pub struct Step {
 
 /// What has happened to a message in one `Step`.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 #[expect(missing_docs, reason = "the variants describe their fields")]
 pub enum StepKind {
     /// It has left the server for a client. A record of a stream has an `offset`.

@@ -1,6 +1,5 @@
 //! Making and deleting destinations and durable subscriptions.
 
-use tabmq_queues::JmsSeparation;
 use tabmq_queues::jms::{Address, AddressKind, fields};
 
 use super::{Client, Context, control};

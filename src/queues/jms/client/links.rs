@@ -9,64 +9,14 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use tabmq_base::time::Instant;
 use tabmq_queues::jms::{self, Address, AddressKind};
-use tabmq_queues::{Delivery, JmsSeparation, Message, Outcome, Queues, SessionId, Value};
+use tabmq_queues::{Delivery, Message, Outcome, Queues, SessionId, Value};
 
 use super::destinations::durable_queue;
-use super::{Client, ConsumerNumber, Context, Dispatch, Sending, Subscription};
+use super::{Client, ConsumerNumber, Context, Dispatch, Subscription};
 use crate::Error;
 
 /// Gives the bytes of a dispatch, from its message in the queues and the date.
 pub type Encode = fn(&Dispatch, &Message, Instant) -> Bytes;
-
-/// The calls that only a client of AMQP 1.0 needs. It is a trait so that these methods stay out of
-/// the public API: `tabmq::` exports the type, but not the trait.
-pub trait Linked {
-    /// Call it before `subscribe`. From then on, a dispatch has the result of `encode` as its body,
-    /// and `Wire::read` follows each event and each change of `Link::is_blocked`.
-    fn use_links(&mut self, encode: Encode);
-
-    /// Sets whether a producer waits for credit that is withheld because publishers are blocked.
-    /// `Connection::is_held_up` reads this.
-    fn set_starved(&mut self, is_starved: bool);
-
-    /// Like `send`. `complete` may amend the message after its conversion to the queues' form.
-    fn send_with(
-        &mut self,
-        sending: Sending,
-        transaction: Option<&[u8]>,
-        complete: &dyn Fn(&mut Message) -> Result<(), Error>,
-        context: &mut Context,
-    ) -> Result<(), Error>;
-
-    /// Sets how many more messages a consumer without a prefetch may get. With `drains`,
-    /// `Event::Nothing` ends the credit once no message is left.
-    fn set_credit(
-        &mut self,
-        number: ConsumerNumber,
-        credit: u32,
-        drains: bool,
-        context: &mut Context,
-    );
-
-    /// Returns messages to their queue. Only with `has_failed` do they count as delivered.
-    fn release(
-        &mut self,
-        number: ConsumerNumber,
-        sequences: &[u64],
-        has_failed: bool,
-        context: &mut Context,
-    );
-
-    /// Commits or rolls back. After a rollback, its messages return to their queues as failed.
-    fn discharge(&mut self, name: &[u8], commits: bool, context: &mut Context)
-    -> Result<(), Error>;
-
-    /// Ends a consumer, and releases its messages. The answer waits for its acks.
-    fn detach(&mut self, number: ConsumerNumber, has_failed: bool, context: &mut Context);
-
-    /// What this client has asked for in the durable subscription of this name.
-    fn subscription(&self, name: &str, queues: &Queues) -> Option<Subscription>;
-}
 
 /// The link credit of an AMQP 1.0 consumer.
 #[derive(Debug, Clone, Default)]
@@ -99,8 +49,7 @@ impl Credit {
         self.kept.push_back(delivery);
         if can_return && !self.awaits_deliveries(session, queues) {
             let count = self.kept.len() as i64;
-            jms::give_back(
-                queues,
+            queues.give_back(
                 session,
                 &Vec::from_iter(self.kept.drain(..).filter_map(|it| it.id)),
                 false,
@@ -111,26 +60,22 @@ impl Credit {
     }
 }
 
-impl Linked for Client {
-    fn use_links(&mut self, encode: Encode) {
+impl Client {
+    /// Call it before `subscribe`. From then on, a dispatch has the result of `encode` as its body,
+    /// and `Wire::read` follows each event and each change of `Link::is_blocked`.
+    pub fn use_links(&mut self, encode: Encode) {
         self.encode = Some(encode);
     }
 
-    fn set_starved(&mut self, is_starved: bool) {
+    /// Sets whether a producer waits for credit that is withheld because publishers are blocked.
+    /// `Connection::is_held_up` reads this.
+    pub fn set_starved(&mut self, is_starved: bool) {
         self.is_starved = is_starved;
     }
 
-    fn send_with(
-        &mut self,
-        sending: Sending,
-        transaction: Option<&[u8]>,
-        complete: &dyn Fn(&mut Message) -> Result<(), Error>,
-        context: &mut Context,
-    ) -> Result<(), Error> {
-        self.send_completed(sending, transaction, complete, context)
-    }
-
-    fn set_credit(
+    /// Sets how many more messages a consumer without a prefetch may get. With `drains`,
+    /// `Event::Nothing` ends the credit once no message is left.
+    pub fn set_credit(
         &mut self,
         number: ConsumerNumber,
         left: u32,
@@ -156,7 +101,8 @@ impl Linked for Client {
         self.end_pulls(context);
     }
 
-    fn release(
+    /// Returns messages to their queue. Only with `has_failed` do they count as delivered.
+    pub fn release(
         &mut self,
         number: ConsumerNumber,
         sequences: &[u64],
@@ -176,11 +122,12 @@ impl Linked for Client {
             true => context
                 .queues
                 .settle(session, &deliveries, Outcome::Requeue),
-            false => jms::give_back(context.queues, session, &deliveries, true),
+            false => context.queues.give_back(session, &deliveries, true),
         }
     }
 
-    fn discharge(
+    /// Commits or rolls back. After a rollback, its messages return to their queues as failed.
+    pub fn discharge(
         &mut self,
         name: &[u8],
         commits: bool,
@@ -204,12 +151,14 @@ impl Linked for Client {
         result
     }
 
-    fn detach(&mut self, number: ConsumerNumber, has_failed: bool, context: &mut Context) {
+    /// Ends a consumer, and releases its messages. The answer waits for its acks.
+    pub fn detach(&mut self, number: ConsumerNumber, has_failed: bool, context: &mut Context) {
         self.unsubscribe(&[number], if has_failed { u64::MAX } else { 0 }, context);
         self.answers.defer_until_written();
     }
 
-    fn subscription(&self, name: &str, queues: &Queues) -> Option<Subscription> {
+    /// What this client has asked for in the durable subscription of this name.
+    pub fn subscription(&self, name: &str, queues: &Queues) -> Option<Subscription> {
         let queue = queues.queue(
             queues.jms_vhost(),
             &durable_queue(self.client_id.as_ref()?, name),

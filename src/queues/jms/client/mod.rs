@@ -18,16 +18,14 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Instant;
 use tabmq_queues::access::admits_administrator;
 use tabmq_queues::jms::{Address, CLIENT_ID};
-use tabmq_queues::{
-    ConnectionId, JmsSeparation, Name, Output, PortUsers, Queues, SessionId, Table, Value,
-};
+use tabmq_queues::{ConnectionId, Name, Output, PortUsers, Queues, SessionId, Table, Value};
 
 use crate::broker::control;
 use crate::limits::NAME_BYTES_MAX;
 use crate::{Broker, Error, Exception, JmsMessage};
 use answers::Answers;
 use consume::Consumer;
-pub use links::{Encode, Linked};
+pub use links::Encode;
 pub use send::Sending;
 use settle::Transaction;
 pub use settle::Verdict;

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use tabmq_base::time::Instant;
-use tabmq_queues::faults::{Faulted, REFUSAL};
+use tabmq_queues::faults::REFUSAL;
 use tabmq_queues::jms::{Address, fields};
 use tabmq_queues::{ConnectionId, Message};
 
@@ -46,10 +46,11 @@ impl Client {
         transaction: Option<&[u8]>,
         context: &mut Context,
     ) -> Result<(), Error> {
-        self.send_completed(sending, transaction, &|_| Ok(()), context)
+        self.send_with(sending, transaction, &|_| Ok(()), context)
     }
 
-    pub(super) fn send_completed(
+    /// Like `send`. `complete` may amend the message after its conversion to the queues' form.
+    pub fn send_with(
         &mut self,
         sending: Sending,
         transaction: Option<&[u8]>,

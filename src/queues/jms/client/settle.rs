@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use tabmq_queues::faults::{Faulted, REFUSAL};
+use tabmq_queues::faults::REFUSAL;
 use tabmq_queues::{ConnectionId, DeathReason, Outcome, SessionId, TransactionStep};
 
 use super::consume::Unacked;

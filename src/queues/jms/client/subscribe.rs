@@ -7,7 +7,7 @@ use bytes::Bytes;
 use tabmq_base::time::Instant;
 use tabmq_queues::jms::{self, Address, AddressKind, SubscriberSpec};
 use tabmq_queues::{
-    Binding, Destination, ExchangeSpec, JmsSeparation, QueueSpec, Queues, SessionId, Table, Value,
+    Binding, Destination, ExchangeSpec, QueueSpec, Queues, SessionId, Table, Value,
 };
 
 use super::consume::Consumer;

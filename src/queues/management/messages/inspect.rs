@@ -10,8 +10,7 @@ use tabmq_queues::jms::{Address, AddressKind, fields};
 use tabmq_queues::settings::expiration;
 use tabmq_queues::traffic::Party;
 use tabmq_queues::{
-    Delivery, EntryState, EntryView, JmsSeparation, Message, MessageId, Name, Output, Queues,
-    SessionId, Value,
+    Delivery, EntryState, EntryView, Message, MessageId, Name, Output, Queues, SessionId, Value,
 };
 
 use crate::messages::dead_letters::{MoveBack, move_back, send_back};

@@ -5,9 +5,7 @@ use tabmq_base::time::Duration;
 use tabmq_queues::amqp1::given_name;
 use tabmq_queues::jms::{self, Address, AddressKind};
 use tabmq_queues::settings::{ExchangeSettings, Overflow, Resource};
-use tabmq_queues::{
-    ConsumerView, EntryState, EntryView, JmsSeparation, QueueSettings, QueueView, Queues, Value,
-};
+use tabmq_queues::{ConsumerView, EntryState, EntryView, QueueSettings, QueueView, Queues, Value};
 
 use crate::request::call::Call;
 use crate::request::json::{table_json, text_json};

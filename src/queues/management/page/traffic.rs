@@ -6,7 +6,7 @@ use tabmq_queues::jms::fields;
 use tabmq_queues::traffic::{
     self, ClientTraffic, Counts, Party, Recorded, Recording, Routing, Step, StepKind,
 };
-use tabmq_queues::{ConnectionId, JmsSeparation, MessageId, Name, QueueView, Queues};
+use tabmq_queues::{ConnectionId, MessageId, Name, QueueView, Queues};
 
 use crate::messages::exact;
 use crate::page::scene;
@@ -200,7 +200,6 @@ fn step_json(step: &Step) -> Json {
         StepKind::DeadLettered(reason) => ("deadLettered", json!({ "reason": reason })),
         StepKind::Dropped(reason) => ("dropped", json!({ "reason": reason })),
         StepKind::Became(message) => ("became", json!({ "message": message.0 })),
-        _ => ("other", Json::Null),
     };
     json["type"] = kind.into();
     json["at"] = step.at.0.into();

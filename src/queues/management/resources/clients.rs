@@ -3,9 +3,7 @@
 use serde_json::{Value as Json, json};
 use tabmq_queues::amqp1::LinkDescription;
 use tabmq_queues::jms::CLIENT_ID;
-use tabmq_queues::{
-    ConnectionId, ConnectionView, ConsumerView, Queues, SessionView, Termini, Value,
-};
+use tabmq_queues::{ConnectionId, ConnectionView, ConsumerView, Queues, SessionView, Value};
 
 use crate::request::call::Call;
 use crate::request::host::Host;

@@ -219,7 +219,7 @@ pub fn put_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
     let spec = queue_of(Fields(&call.json()?), false)?;
     let is_new = call.queues.queue(vhost, name).is_none();
     call.queues.declare_queue(call.session, name, Some(spec))?;
-    tabmq_queues::warn_of_transient_queue(call.queues, call.session, name);
+    call.queues.warn_of_transient_queue(call.session, name);
     Ok(Response::put(is_new))
 }
 

@@ -9,7 +9,6 @@ const REPORTS_MAX: usize = 100;
 
 /// What is wrong with the journal.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
-#[non_exhaustive]
 pub struct Damage {
     /// `unreadable` or `foreign` records, or lost `definitions`.
     pub kind: &'static str,

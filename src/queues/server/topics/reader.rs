@@ -10,7 +10,7 @@ use tabmq_base::types::{TopicName, Uuid};
 use tabmq_client::net::TopicMeta;
 use tabmq_client::{EARLIEST, LATEST};
 use tabmq_protocol::records::{Record, decode_records};
-use tabmq_queues::{Links, Queues, ReaderId, StreamOffset};
+use tabmq_queues::{Queues, ReaderId, StreamOffset};
 
 use super::convert::to_message;
 use crate::partition::Fetched;

@@ -7,9 +7,8 @@
 use bytes::Bytes;
 use tabmq_amqp::Unacked;
 use tabmq_jms::limits::NAME_BYTES_MAX;
-use tabmq_queues::faults::Faulted;
 use tabmq_queues::{
-    ConsumerId, Delivery, DeliveryId, Links, Message, Name, Outcome, Queues, SessionId, Table,
+    ConsumerId, Delivery, DeliveryId, Message, Name, Outcome, Queues, SessionId, Table,
     TransactionStep,
 };
 

@@ -266,7 +266,7 @@ impl Subscriptions {
             .name;
         // Without this header, RabbitMQ 4.3 makes a queue exclusive if it is not durable.
         if frame.header("exclusive").is_some() {
-            tabmq_queues::warn_of_transient_queue(queues, self.session, &name);
+            queues.warn_of_transient_queue(self.session, &name);
         }
         Ok(name)
     }

@@ -149,6 +149,7 @@ fn a_dead_letter_keeps_its_bare_message_and_the_types_of_its_annotations() {
     let time = Instant(9_000);
     let exchange = "dead".into();
     let dead = dead_letter(
+        tabmq_queues::RabbitMqVersion::default(),
         &message,
         Death {
             queue: "q",

@@ -6,7 +6,7 @@ mod sql;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
+use std::rc::Rc;
 
 use tabmq_queues::{MessageFilter, Table, Value as Field};
 
@@ -21,7 +21,7 @@ pub struct Filters {
     pub arguments: Table,
     /// The entries of the filter set in the answer.
     pub in_effect: Vec<(Value, Value)>,
-    pub matcher: Option<Arc<dyn MessageFilter>>,
+    pub matcher: Option<Rc<dyn MessageFilter>>,
 }
 
 /// Reads a filter set. Of two filters that exclude each other, the later one counts. An SQL filter
@@ -52,9 +52,9 @@ pub fn read(filter_set: &Value) -> Filters {
     }
 
     filters.matcher = match by_sql {
-        Some(by_sql) => Some(Arc::new(by_sql)),
+        Some(by_sql) => Some(Rc::new(by_sql)),
         None if by_properties.is_empty() => None,
-        None => Some(Arc::new(by_properties)),
+        None => Some(Rc::new(by_properties)),
     };
     filters
 }

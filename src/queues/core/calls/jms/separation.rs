@@ -7,23 +7,10 @@
 use crate::jms::{Address, OWN_VHOST, VHOST};
 use crate::{Queues, VhostSpec};
 
-/// Keeps the destinations of JMS apart from RabbitMQ's queues, for hosts and protocols. It is a
-/// trait so that these methods stay out of the public API: `tabmq::` exports the type, but not the
-/// trait.
-pub trait JmsSeparation {
+impl Queues {
     /// Creates that virtual host, unless `/` has data of JMS or the name is taken. Call it before
     /// any client connects.
-    fn separate_jms(&mut self);
-
-    /// True if JMS reaches only a virtual host that was made for it.
-    fn is_jms_separate(&self) -> bool;
-
-    /// The virtual host of all destinations.
-    fn jms_vhost(&self) -> &'static str;
-}
-
-impl JmsSeparation for Queues {
-    fn separate_jms(&mut self) {
+    pub fn separate_jms(&mut self) {
         if self.vhost(OWN_VHOST).is_none() && !self.has_shared_jms_data() {
             let description = "ActiveMQ's destinations, whose ports may ask for no login".into();
             let spec = VhostSpec {
@@ -35,16 +22,16 @@ impl JmsSeparation for Queues {
         }
     }
 
-    fn is_jms_separate(&self) -> bool {
+    /// True if JMS reaches only a virtual host that was made for it.
+    pub fn is_jms_separate(&self) -> bool {
         self.jms.has_own_vhost && self.has_jms_vhost()
     }
 
-    fn jms_vhost(&self) -> &'static str {
+    /// The virtual host of all destinations.
+    pub fn jms_vhost(&self) -> &'static str {
         self.jms.vhost()
     }
-}
 
-impl Queues {
     pub(in crate::calls) fn choose_jms_vhost(&mut self) {
         self.jms.has_own_vhost = self.has_jms_vhost() && !self.has_shared_jms_data();
     }

@@ -198,12 +198,9 @@ impl Queues {
         self.run();
     }
 
-    pub(crate) fn return_unseen(
-        &mut self,
-        session: SessionId,
-        deliveries: &[DeliveryId],
-        were_sent: bool,
-    ) {
+    /// Returns deliveries to their queues without counting them as delivered. `were_sent` is only
+    /// for the events.
+    pub fn give_back(&mut self, session: SessionId, deliveries: &[DeliveryId], were_sent: bool) {
         for delivery in deliveries {
             if let Some(held) = self.take_delivery(session, *delivery)
                 && let Some(entry) = self.take_entry(held.queue, held.message)

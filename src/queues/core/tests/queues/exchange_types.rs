@@ -81,15 +81,6 @@ fn the_greatest_weights_cost_no_memory() {
 }
 
 #[test]
-fn the_queues_can_be_shared_between_threads() {
-    let h = bound("x-random", &[], &[("a", "")]);
-    assert_eq!(
-        std::thread::scope(|scope| scope.spawn(|| h.bindings("/").count()).join().unwrap()),
-        1
-    );
-}
-
-#[test]
 fn a_random_exchange_uses_each_queue_and_repeats_with_its_seed() {
     for kind in ["x-random", "x-local-random"] {
         let [first, second] =

@@ -1,6 +1,6 @@
 //! Sessions that go by a link's credit.
 
-use std::sync::Arc;
+use std::rc::Rc;
 
 use tabmq_base::time::Instant;
 use tabmq_queues::*;
@@ -481,7 +481,7 @@ impl MessageFilter for Costly {
 #[test]
 fn a_costly_filter_works_in_steps_and_a_drain_waits_for_it() {
     let (mut h, reader) = reading(no_ack());
-    h.set_filter(ConsumerId(reader.0), Arc::new(Costly));
+    h.set_filter(ConsumerId(reader.0), Rc::new(Costly));
     h.set_credit(A2, 4);
     h.drain(A2);
     give(&mut h, reader, "no no yes no");

@@ -1,6 +1,5 @@
 //! Making a queue or a topic before its first use, and taking a topic from the list.
 
-use tabmq_queues::JmsSeparation;
 use tabmq_queues::jms::{Address, AddressKind};
 
 use super::allow;

@@ -2,8 +2,8 @@
 
 use serde_json::{Value as Json, json};
 use tabmq_jms::{BodyKind, JmsMessage};
+use tabmq_queues::Delivery;
 use tabmq_queues::jms::{Address, fields};
-use tabmq_queues::{Delivery, JmsSeparation};
 
 use super::allow;
 use crate::messages::dead_letters::{died_in, send_back};

@@ -7,8 +7,8 @@ pub mod scene;
 pub mod schedules;
 
 use serde_json::{Value as Json, json};
+use tabmq_queues::Table;
 use tabmq_queues::jms::SELECTOR;
-use tabmq_queues::{JmsSeparation, Table};
 
 use crate::request::call::Call;
 use crate::request::response::Reply;

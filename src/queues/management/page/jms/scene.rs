@@ -4,7 +4,7 @@
 use serde_json::{Value as Json, json};
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_queues::jms::{self, Address, AddressKind, fields};
-use tabmq_queues::{Destination, EntryView, JmsSeparation, Name, QueueView, Queues, Table, Value};
+use tabmq_queues::{Destination, EntryView, Name, QueueView, Queues, Table, Value};
 
 use super::{allow, selector_in};
 use crate::page::scene::{connections, consumer_json, message_json, messages_wanted, queue_json};

@@ -1,6 +1,5 @@
 //! The messages that wait for their time.
 
-use tabmq_queues::JmsSeparation;
 use tabmq_queues::jms::{SCHEDULER, SubscriberSpec};
 
 use super::allow;

@@ -140,10 +140,10 @@ impl Client {
     }
 
     fn dial(&mut self, context: &mut Context<'_>) {
-        let mut peer = Peer::from(ProtocolKind::Stomp);
+        let mut peer = Peer::remote(ProtocolKind::Stomp);
         let wire = if self.speaks_amqp1 {
             // Like the STOMP clients, it sends no heartbeats.
-            peer = Peer::speaking("activemq-amqp", true).expect("the name is known");
+            peer = Peer::in_process(ProtocolKind::ActiveMqAmqp);
             Wire::Amqp1(Box::new(Translator::new(self.reader.is_none())))
         } else {
             let id = self

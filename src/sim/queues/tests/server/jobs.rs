@@ -5,9 +5,9 @@ use bytes::{Buf, BufMut};
 use serde_json::{Value, json};
 use tabmq_base::sorted::SEARCHES;
 use tabmq_base::time::Duration;
-use tabmq_queue_server::{SocketId, UnderTest};
+use tabmq_queue_server::SocketId;
+use tabmq_queue_sim::Harness;
 use tabmq_queue_sim::methods::*;
-use tabmq_queue_sim::{Harness, PackageCalls};
 use tabmq_queues::Table;
 use tabmq_sim::Latencies;
 
