@@ -5,8 +5,8 @@
 
 use bytes::Bytes;
 use tabmq_base::time::Instant;
-use tabmq_protocol::any::encode_response;
-use tabmq_protocol::login::{SaslAuthenticateResponse, SaslHandshakeResponse};
+use tabmq_protocol::messages::{SaslAuthenticateResponse, SaslHandshakeResponse};
+use tabmq_protocol::typed::encode_response;
 use tabmq_sasl::client::{Credentials, Event, Login};
 use tabmq_sasl::scram::to_base64;
 use tabmq_sasl::{ScramMechanism, Secret};

@@ -15,7 +15,7 @@ pub fn run(data: &[u8]) {
     match script.byte() % 3 {
         0 => request(Bytes::copy_from_slice(script.rest())),
         1 => {
-            let apis = advertised_versions();
+            let apis: Vec<_> = advertised_versions().collect();
             let (key, min, max) = apis[script.below(apis.len())];
             let version = min + script.below((max - min) as usize + 1) as i16;
             let frame = Bytes::copy_from_slice(script.rest());

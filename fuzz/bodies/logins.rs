@@ -15,17 +15,18 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::{Broker, Conn, Input, Output};
-use tabmq_protocol::any::{self, AnyFrame};
-use tabmq_protocol::login::alter_user_scram_credentials_request::{
+use tabmq_protocol::messages::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
 };
-use tabmq_protocol::login::{
+use tabmq_protocol::messages::create_topics_request::CreatableTopic;
+use tabmq_protocol::messages::{
     AlterUserScramCredentialsRequest, SaslAuthenticateRequest, SaslAuthenticateResponse,
     SaslHandshakeRequest,
 };
-use tabmq_protocol::messages::create_topics_request::CreatableTopic;
 use tabmq_protocol::messages::{ApiVersionsRequest, CreateTopicsRequest, MetadataRequest};
-use tabmq_protocol::{ApiMessage, ErrorCode, Request, StrBytes, encode_request};
+use tabmq_protocol::{
+    ApiKey, ApiMessage, ErrorCode, Request, StrBytes, decode_request, encode_request, typed,
+};
 use tabmq_sasl::scram::{ITERATIONS_MIN, from_base64, to_base64};
 use tabmq_sasl::users::ConfiguredUsers;
 use tabmq_sasl::{Mechanism, ScramMechanism, Secret};
@@ -41,7 +42,6 @@ const BYSTANDER: Conn = Conn::Client(2);
 const STEPS_MAX: usize = 24;
 /// The time for a login, and then for its refusal.
 const CLOSED_AFTER: Duration = Duration::from_millis(10_200);
-const API_VERSIONS: i16 = 18;
 
 /// Bytes as they are.
 const RAW: u8 = 0;
@@ -107,7 +107,7 @@ pub fn is_served(data: &[u8]) -> bool {
     {
         let request = requests.get(at).expect("each response has a request");
         check_before_login(request, response, is_bare);
-        is_bare |= request.starts_with(&[0, SaslHandshakeRequest::KEY as u8, 0, 0]);
+        is_bare |= request.starts_with(&[0, ApiKey::SaslHandshake as u8, 0, 0]);
     }
     assert!(
         !host.closed.contains(&BYSTANDER),
@@ -137,19 +137,19 @@ fn check_before_login(request: &[u8], response: &Bytes, is_bare: bool) {
     }
     let number = |at: usize| i16::from_be_bytes([request[at], request[at + 1]]);
     let error = ErrorCode::IllegalSaslState;
-    let refusal = match number(0) {
-        SaslHandshakeRequest::KEY | API_VERSIONS => return,
-        SaslAuthenticateRequest::KEY => {
+    let refusal = match ApiKey::try_from(number(0)) {
+        Ok(ApiKey::SaslHandshake | ApiKey::ApiVersions) => return,
+        Ok(ApiKey::SaslAuthenticate) => {
             let (_, body): (_, SaslAuthenticateResponse) =
-                any::decode_response(number(2), body).expect("a response can be read");
+                typed::decode_response(number(2), body).expect("a response can be read");
             return assert!(
                 body.error_code != 0 || body.auth_bytes.starts_with(b"r="),
                 "no login succeeds"
             );
         }
         _ => {
-            let read = AnyFrame::decode(request).expect("an answered request can be read");
-            read.refuse(error, &unexpected(read.api.name))
+            let read = decode_request(request).expect("an answered request can be read");
+            read.refuse(error, &unexpected(read.key.name()))
                 .expect("a refusal can be written")
         }
     };
@@ -196,7 +196,7 @@ fn framed(bytes: &[u8]) -> Vec<u8> {
 }
 
 fn login_request(version: i16, body: impl ApiMessage) -> Vec<u8> {
-    any::encode_request(version, 1, None, body)
+    typed::encode_request(version, 1, None, body)
         .expect("the request can be written")
         .into()
 }
@@ -211,7 +211,7 @@ fn handshake(version: i16, mechanism: Mechanism) -> Vec<u8> {
 fn authenticate(version: i16, token: &[u8]) -> Vec<u8> {
     login_request(
         version,
-        SaslAuthenticateRequest::default().with_auth_bytes(Bytes::copy_from_slice(token)),
+        SaslAuthenticateRequest::default().with_auth_bytes(Bytes::copy_from_slice(token).into()),
     )
 }
 
@@ -316,10 +316,11 @@ impl Client {
         let response = self.host.responses.last()?.slice(4..);
         let challenge = match self.version {
             Some(version) => {
-                any::decode_response::<SaslAuthenticateResponse>(version, response)
+                typed::decode_response::<SaslAuthenticateResponse>(version, response)
                     .ok()?
                     .1
                     .auth_bytes
+                    .0
             }
             None => response,
         };
@@ -558,7 +559,7 @@ fn other_requests() -> [Vec<u8>; 4] {
         mechanism: 1,
         iterations: 4096,
         salt: Bytes::from_static(b"salt"),
-        salted_password: Bytes::from_static(&[3; 32]),
+        salted_password: vec![3; 32].into(),
     };
     let alter = AlterUserScramCredentialsRequest {
         deletions: vec![deletion],

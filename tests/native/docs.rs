@@ -9,7 +9,7 @@ use tabmq_base::config::{
 };
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::BrokerId;
-use tabmq_protocol::{Api, Caller};
+use tabmq_protocol::{ApiKey, Caller, caller_of, supported_versions};
 
 /// A page is written by hand up to this line.
 const MARK: &str =
@@ -25,31 +25,27 @@ const DESCRIBED_IF_SET: [&str; 2] = [
 fn the_page_of_kafka_apis_has_the_api_table() {
     let keys = || 0..=i16::from(u8::MAX);
     let served = keys().filter_map(|key| {
-        let Api {
-            name,
-            versions: (first, last),
-            caller,
-            ..
-        } = Api::of(key)?;
+        let api = ApiKey::try_from(key).ok()?;
+        let (first, last) = supported_versions(api);
         let versions = if first == last {
             first.to_string()
         } else {
             format!("{first} to {last}")
         };
-        let callers = match caller {
+        let callers = match caller_of(api) {
             Caller::Client => "clients",
             Caller::Peer => "brokers",
             Caller::Any => "clients and brokers",
         };
         Some(vec![
             key.to_string(),
-            name.to_owned(),
+            api.name().to_owned(),
             versions,
             callers.to_owned(),
         ])
     });
     let others = keys()
-        .filter(|key| Api::of(*key).is_none())
+        .filter(|key| ApiKey::try_from(*key).is_err())
         .filter_map(|key| kafka_protocol::messages::ApiKey::try_from(key).ok())
         .map(|key| vec![(key as i16).to_string(), format!("{key:?}")]);
     let sections = [

@@ -1,8 +1,7 @@
 //! DescribeAcls, CreateAcls and DeleteAcls 1-3, which are refused as by a Kafka broker without an
 //! authorizer.
 
-use tabmq_protocol::acl::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
-use tabmq_protocol::any::enveloped;
+use tabmq_protocol::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
 use tabmq_protocol::{ErrorCode, Refuse, Serve};
 
 use super::{Broker, RequestContext};
@@ -13,7 +12,7 @@ macro_rules! refuse {
             fn serve(&mut self, request: $request, RequestContext { token, version, .. }: RequestContext) {
                 let message = "No Authorizer is configured on the broker: tabmq has no ACLs";
                 let response = request.refuse(version, ErrorCode::SecurityDisabled, message);
-                self.fx.reply(token, enveloped(version, response.into()));
+                self.fx.reply(token, response);
             }
         }
     )*};

@@ -11,7 +11,7 @@ use tabmq_protocol::messages::api_versions_response::{
     ApiVersion, FinalizedFeatureKey, SupportedFeatureKey,
 };
 use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
-use tabmq_protocol::{Api, ErrorCode, Refuse, StrBytes};
+use tabmq_protocol::{ErrorCode, Refuse, StrBytes, advertised_versions};
 
 /// The first version in which a client names its software.
 const SOFTWARE_VERSION: i16 = 3;
@@ -57,18 +57,12 @@ fn supported(
                 .with_min_version_level(*level)
         });
 
-    let keys = Api::advertised().map(
-        |Api {
-             key,
-             versions: (min, max),
-             ..
-         }| {
-            ApiVersion::default()
-                .with_api_key(key)
-                .with_min_version(min)
-                .with_max_version(max)
-        },
-    );
+    let keys = advertised_versions().map(|(key, min, max)| {
+        ApiVersion::default()
+            .with_api_key(key as i16)
+            .with_min_version(min)
+            .with_max_version(max)
+    });
 
     ApiVersionsResponse::default()
         .with_api_keys(keys.collect())

@@ -26,10 +26,10 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_controller::ANONYMOUS;
 use tabmq_effects::{Lane, PeerError, PeerRequest, PeerRequester, PeerResult, Reply, RequestId};
-use tabmq_protocol::any::{AnyFrame, describe_unserved_version, encode_for_client};
 use tabmq_protocol::frame::{FrameError, FrameReader};
 use tabmq_protocol::{
-    ApiKey, DecodeError, StrBytes, decode_response, encode_request, encode_response, newest_version,
+    ApiKey, DecodeError, RequestFrame, StrBytes, decode_request, decode_response,
+    describe_unserved_version, encode_request, encode_response, newest_version,
 };
 
 use super::api_versions;
@@ -420,7 +420,7 @@ impl Connections {
 
     /// The next request that may be served. A request that can't be decoded closes its client's
     /// connection; `pop_refusal` says why.
-    pub fn next_request(&mut self) -> Option<(RequestSlot, AnyFrame)> {
+    pub fn next_request(&mut self) -> Option<(RequestSlot, RequestFrame)> {
         while let Some(&conn) = self.ready.front() {
             match self.next_frame(conn) {
                 Some(Ok(frame)) => {
@@ -467,7 +467,7 @@ impl Connections {
 
     /// Decodes a frame, and reserves its turn among the responses. Returns `None` if the broker has
     /// nothing to serve.
-    fn decode_request(&mut self, conn: Conn, frame: Bytes) -> Option<(RequestSlot, AnyFrame)> {
+    fn decode_request(&mut self, conn: Conn, frame: Bytes) -> Option<(RequestSlot, RequestFrame)> {
         if is_request_of(ApiKey::Fetch, &frame) && self.inbound.get(&conn)?.is_closed {
             return None;
         }
@@ -483,10 +483,10 @@ impl Connections {
             reply: None,
         };
 
-        match AnyFrame::decode(frame.clone()) {
+        match decode_request(frame.clone()) {
             Ok(request) => {
                 let waiting = PendingRequest {
-                    is_produce: request.api.key == ApiKey::Produce as i16,
+                    is_produce: request.key == ApiKey::Produce,
                     client_id: request.client_id.clone(),
                     ..waiting(request.version, request.correlation_id)
                 };
@@ -628,12 +628,7 @@ impl Connections {
                     if let Some(reached) = &inbound.reached {
                         self.endpoints.readdress(&mut response, reached);
                     }
-                    let encode = if let Conn::Client(_) = conn {
-                        encode_for_client
-                    } else {
-                        encode_response
-                    };
-                    match encode(waiting.version, waiting.correlation_id, response) {
+                    match encode_response(waiting.version, waiting.correlation_id, response) {
                         Ok(bytes) => {
                             inbound.untaken += bytes.len();
                             self.outputs.push_back(ConnOutput::Send(conn, bytes));

@@ -4,13 +4,11 @@
 
 use std::collections::VecDeque;
 
-use bytes::Bytes;
-
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Instant, Skewed};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
-use tabmq_controller::{Controller, ControllerRequestContext, Decision, MetadataRecord};
+use tabmq_controller::{Controller, ControllerRequestContext, Decision};
 use tabmq_effects::{Reply, ReplyToken, Turn};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
@@ -54,11 +52,11 @@ struct UncommittedDecision {
 
 /// The response to the request that caused a decision. It is sent when the decision is committed.
 #[derive(Clone)]
-pub(super) struct PendingReply {
-    pub token: ReplyToken,
-    pub response: Response,
+struct PendingReply {
+    token: ReplyToken,
+    response: Response,
     /// The response if this broker loses the leadership first.
-    pub refusal: Response,
+    refusal: Response,
 }
 
 impl ControlPlane {
@@ -229,31 +227,16 @@ impl Broker {
                 response,
                 refusal,
             });
-        self.append(
-            now,
-            records.iter().map(MetadataRecord::encode),
-            reply,
-            events,
-        );
-    }
 
-    /// Like `commit`, for the values of records.
-    pub(super) fn append(
-        &mut self,
-        now: Instant,
-        values: impl ExactSizeIterator<Item = Bytes>,
-        reply: Option<PendingReply>,
-        events: Vec<ClusterEvent>,
-    ) {
-        let end = if values.len() == 0 {
+        let end = if records.is_empty() {
             self.quorum.log_end_offset()
         } else {
             let mut batch = BatchBuilder::new(BatchOptions::default());
-            for value in values {
+            for record in &records {
                 batch.push(
                     self.fx.skew().date(now).as_timestamp(),
                     None,
-                    Some(&value),
+                    Some(&record.encode()),
                     &[],
                 );
             }

@@ -1,29 +1,18 @@
-//! DescribeUserScramCredentials 0 and AlterUserScramCredentials 0 (KIP-554).
-//!
-//! The response to a change waits until all active brokers have replayed it. A client can therefore
-//! log in at any broker as soon as it has the response.
+//! DescribeUserScramCredentials 0 (KIP-554), and the reset of credentials. The controller serves
+//! their changes.
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::Offset;
-use tabmq_controller::CredentialRecord;
-use tabmq_protocol::any::enveloped;
-use tabmq_protocol::login::AlterUserScramCredentialsRequest;
+use tabmq_base::time::Instant;
 use tabmq_protocol::messages::describe_user_scram_credentials_response::{
     CredentialInfo, DescribeUserScramCredentialsResult,
 };
 use tabmq_protocol::messages::{
-    DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse, EnvelopeResponse,
+    DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
 };
 use tabmq_protocol::{ErrorCode, Serve};
 use tabmq_sasl::ScramMechanism;
 
-use super::control::PendingReply;
-use super::{Broker, Origin, RequestContext};
-
-/// The longest wait for a broker that is active but does not report its progress, such as a paused
-/// one.
-const PROPAGATION_WAIT_MAX: Duration = Duration::from_secs(2);
+use super::{Broker, RequestContext};
 
 impl Broker {
     /// Undoes the stored changes of credentials if this broker is the active controller. Returns
@@ -35,53 +24,11 @@ impl Broker {
         }
         self.notice_pause(now);
         if self.control.is_active() {
-            let records = self.control.controller.reset_credentials();
-            self.append(
-                now,
-                records.iter().map(CredentialRecord::encode),
-                None,
-                Vec::new(),
-            );
+            let decision = self.control.controller.reset_credentials();
+            self.commit(now, None, decision);
         }
         self.settle(now);
         self.has_current_metadata() && self.image.credentials().is_empty()
-    }
-}
-
-impl Serve<AlterUserScramCredentialsRequest, RequestContext, ()> for Broker {
-    fn serve(&mut self, request: AlterUserScramCredentialsRequest, context: RequestContext) {
-        let RequestContext {
-            now,
-            token: outer,
-            version,
-            ..
-        } = context;
-        let (records, response) = self
-            .control
-            .controller
-            .alter_credentials(&request, &self.logins.users);
-        let try_again =
-            EnvelopeResponse::default().with_error_code(ErrorCode::NotController.code());
-        let end = Offset(self.quorum.log_end_offset().0 + records.len() as i64);
-        let token = match records.is_empty() {
-            true => outer,
-            false => self.token(Origin::Propagating {
-                outer,
-                end,
-                wait: PROPAGATION_WAIT_MAX,
-            }),
-        };
-        let reply = Some(PendingReply {
-            token,
-            response: enveloped(version, response.into()),
-            refusal: try_again.into(),
-        });
-        self.append(
-            now,
-            records.iter().map(CredentialRecord::encode),
-            reply,
-            Vec::new(),
-        );
     }
 }
 

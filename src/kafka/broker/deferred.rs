@@ -24,7 +24,6 @@ use tabmq_base::types::{Offset, PartitionIndex, TopicId, TopicName, Uuid};
 use tabmq_controller::PartitionState;
 use tabmq_coordinator::transaction::is_getting_ready;
 use tabmq_effects::Reply;
-use tabmq_protocol::any::AnyRequest::{self, Frozen};
 use tabmq_protocol::messages::{self, FetchRequest, ProduceRequest};
 use tabmq_protocol::{ErrorCode, Request, Response};
 use tabmq_quorum::Starting;
@@ -39,7 +38,7 @@ const WAIT_MAX: Duration = Duration::from_millis(200);
 /// long.
 const TEST_PROFILE_WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// The requests that wait. It has no `Debug`, because they may contain keys.
+/// The requests that wait.
 #[derive(Clone, Default)]
 pub(super) struct DeferredRequests {
     /// In the order in which they have come.
@@ -54,7 +53,7 @@ pub(super) struct DeferredRequests {
 #[derive(Clone)]
 struct Deferred {
     context: RequestContext,
-    body: AnyRequest,
+    body: Request,
     wait: Wait,
     deadline: Instant,
 }
@@ -90,12 +89,12 @@ impl Broker {
         &mut self,
         conn: Conn,
         context: RequestContext,
-        body: AnyRequest,
+        body: Request,
     ) {
         let known_end = self.quorum.known_end_offset();
         let is_ahead = self.replayed < known_end
             && self.quorum.hears_leader()
-            && matches!(&body, Frozen(request) if self.needs_newest_metadata(request));
+            && self.needs_newest_metadata(&body);
         // A follower has two fetches in flight, and its session needs them in order.
         if !is_ahead && !self.deferred.by_conn.contains_key(&conn) {
             return self.serve_replayed(conn, context, body);
@@ -113,19 +112,12 @@ impl Broker {
 
     /// Serves a client's request that needs no controller, when its topics and its coordinator are
     /// ready.
-    pub(super) fn serve_when_ready(
-        &mut self,
-        conn: Conn,
-        context: RequestContext,
-        body: AnyRequest,
-    ) {
+    pub(super) fn serve_when_ready(&mut self, conn: Conn, context: RequestContext, body: Request) {
         let is_own = self.connections.is_own_client(conn);
         let may_wait = is_own || self.test_profile.is_some();
-        let wait = match &body {
-            Frozen(request) if may_wait && self.quorum.hears_leader() => {
-                self.begin_wait(&context, request)
-            }
-            _ => None,
+        let wait = match may_wait && self.quorum.hears_leader() {
+            true => self.begin_wait(&context, &body),
+            false => None,
         };
         let Some(wait) = wait.filter(|wait| !self.is_over(wait)) else {
             return self.serve_here(context, body);

@@ -1,4 +1,4 @@
-//! Passes each request to the part of the broker that serves it, according to the API tables of
+//! Passes each request to the part of the broker that serves it, according to the API table of
 //! `tabmq_protocol`.
 //!
 //! A client's request takes these steps:
@@ -19,15 +19,13 @@ use tabmq_controller::{ANONYMOUS, GROUP_VERSION, SHARE_VERSION};
 use tabmq_coordinator::transaction::ProducerHosts;
 use tabmq_coordinator::{ClientInfo, drop_late_offers};
 use tabmq_effects::{Call, Reply, ReplyToken, Turn};
-use tabmq_protocol::any::AnyFrame;
-use tabmq_protocol::any::AnyRequest::{self, Added, Frozen};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
 use tabmq_protocol::messages::{
     ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest,
 };
 use tabmq_protocol::{
-    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, Serve, StrBytes, added,
-    caller_of,
+    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve,
+    StrBytes, caller_of, decode_request,
 };
 
 use super::connections::Conn;
@@ -39,9 +37,15 @@ const SAFE_DOWNGRADE: i8 = 2;
 
 impl Broker {
     /// Serves a request that came in on the connection `from`.
-    pub(super) fn serve(&mut self, now: Instant, token: ReplyToken, from: Conn, request: AnyFrame) {
-        let AnyFrame {
-            api,
+    pub(super) fn serve(
+        &mut self,
+        now: Instant,
+        token: ReplyToken,
+        from: Conn,
+        request: RequestFrame,
+    ) {
+        let RequestFrame {
+            key,
             version,
             client_id,
             body,
@@ -49,7 +53,7 @@ impl Broker {
         } = request;
         let client = match from {
             Conn::Peer { .. } => None,
-            Conn::Client(_) if api.caller == Caller::Peer => return self.refuse_caller(token),
+            Conn::Client(_) if caller_of(key) == Caller::Peer => return self.refuse_caller(token),
             Conn::Client(connection) => Some(ClientInfo {
                 client_id: client_id.map(|id| id.to_string()).unwrap_or_default(),
                 host: self.connections.host(from).to_owned(),
@@ -76,13 +80,10 @@ impl Broker {
     }
 
     /// Goes on with a request for which this broker's metadata is new enough.
-    pub(super) fn serve_replayed(&mut self, from: Conn, context: RequestContext, body: AnyRequest) {
-        match (from, body) {
-            (Conn::Client(_), body) => self.serve_client(from, context, body),
-            (Conn::Peer { .. }, Frozen(body)) => {
-                self.serve_peer(context.now, context.token, context.version, body)
-            }
-            (Conn::Peer { .. }, Added(_)) => self.refuse_caller(context.token),
+    pub(super) fn serve_replayed(&mut self, from: Conn, context: RequestContext, body: Request) {
+        match from {
+            Conn::Client(_) => self.serve_client(from, context, body),
+            Conn::Peer { .. } => self.serve_peer(context.now, context.token, context.version, body),
         }
     }
 
@@ -131,42 +132,37 @@ impl Broker {
                 version,
                 client: None,
             },
-            Frozen(body),
+            body,
         );
     }
 
     /// Serves a client's request, unless it is refused or an injected fault answers it.
-    fn serve_client(&mut self, conn: Conn, context: RequestContext, mut body: AnyRequest) {
-        if let (Some(senders), Some(client), Frozen(Request::Produce(request))) =
+    fn serve_client(&mut self, conn: Conn, context: RequestContext, mut body: Request) {
+        if let (Some(senders), Some(client), Request::Produce(request)) =
             (&mut self.senders, &context.client, &body)
         {
             senders.request(&self.image, context.token, &client.client_id, request);
         }
 
-        let reply = match &mut body {
-            Frozen(body) => self
-                .refuse_hidden(&context, body)
-                .or_else(|| self.fault_for(&context, body)),
-            Added(body) => self.faults.for_added(&context, body),
-        };
+        let reply = self
+            .refuse_hidden(&context, &mut body)
+            .or_else(|| self.fault_for(&context, &mut body));
         if let Some(reply) = reply {
             return self.fx.replies.push_back((context.token, reply));
         }
 
-        if let Frozen(body) = &body
-            && let Err(message) = repeats::check(body)
-        {
+        if let Err(message) = repeats::check(&body) {
             return self.fx.reply(
                 context.token,
                 body.refuse(context.version, ErrorCode::InvalidRequest, &message),
             );
         }
 
-        if let (Frozen(body), Some(client)) = (&mut body, &context.client) {
-            self.adapt_to_test_profile(conn, &context, body);
+        if let Some(client) = &context.client {
+            self.adapt_to_test_profile(conn, &context, &mut body);
             // `waitFor` must not take a fetch of a deleted topic for one of the new topic.
             if !self.is_fetch_of_lost_topics(conn) {
-                self.note_request(context.now, context.token, &client.client_id, body);
+                self.note_request(context.now, context.token, &client.client_id, &body);
             }
         }
 
@@ -177,20 +173,13 @@ impl Broker {
     }
 
     /// Passes a request to the part of this broker that serves it.
-    pub(super) fn serve_here(&mut self, context: RequestContext, body: AnyRequest) {
+    pub(super) fn serve_here(&mut self, context: RequestContext, body: Request) {
         let &RequestContext {
             now,
             token,
             version,
             ..
         } = &context;
-        let body = match body {
-            Frozen(body) => body,
-            Added(body) => match body.for_part() {
-                added::PartRequest::Broker(request) => return request.serve_by(self, context),
-                added::PartRequest::Controller(request) => return request.serve_by(self, context),
-            },
-        };
 
         match body.for_part() {
             PartRequest::Broker(request) => request.serve_by(self, context),
@@ -331,18 +320,15 @@ impl Broker {
 
     /// Serves a client's request that needs the active controller. If that is another broker, the
     /// request is forwarded.
-    pub(super) fn serve_by_controller(&mut self, context: RequestContext, body: AnyRequest) {
-        let timeout_ms = match &body {
-            Frozen(_) if self.control.is_active() => {
-                return self.serve_here(context, to_newest_version(body));
-            }
-            Frozen(body) => body.timeout_ms(),
-            // The controller forwards these to itself, so that they are sent again if it loses its
-            // leadership.
-            Added(body) => body.timeout_ms(),
-        };
+    pub(super) fn serve_by_controller(&mut self, context: RequestContext, body: Request) {
+        // The controller forwards a change of credentials to itself, so that the change is sent
+        // again if it loses its leadership.
+        if self.control.is_active() && !matches!(body, Request::AlterUserScramCredentials(_)) {
+            return self.serve_here(context, to_newest_version(body));
+        }
 
-        let timeout = timeout_ms
+        let timeout = body
+            .timeout_ms()
             .and_then(|ms| u64::try_from(ms).ok())
             .map(Duration::from_millis);
         let timeout_max = self.config.request_timeout();
@@ -355,7 +341,7 @@ impl Broker {
     /// Serves a request that another broker has forwarded to this controller (KIP-590).
     fn open_envelope(&mut self, now: Instant, outer: ReplyToken, envelope: &EnvelopeRequest) {
         let version = 0;
-        let Ok(inner) = AnyFrame::decode(Bytes::from(envelope.request_data.to_vec())) else {
+        let Ok(inner) = decode_request(Bytes::from(envelope.request_data.to_vec())) else {
             return self.fx.reply(
                 outer,
                 envelope.refuse(version, ErrorCode::InvalidRequest, ""),
@@ -400,37 +386,32 @@ impl Broker {
 }
 
 /// Moves the fields of older versions to where the newest version has them.
-fn to_newest_version(body: AnyRequest) -> AnyRequest {
+fn to_newest_version(body: Request) -> Request {
     match body {
-        Frozen(Request::DeleteTopics(mut delete)) => {
+        Request::DeleteTopics(mut delete) => {
             let named = std::mem::take(&mut delete.topic_names);
             let states = named
                 .into_iter()
                 .map(|name| DeleteTopicState::default().with_name(Some(name)));
             delete.topics.extend(states);
-            Frozen(delete.into())
+            delete.into()
         }
-        Frozen(Request::UpdateFeatures(mut update)) => {
+        Request::UpdateFeatures(mut update) => {
             for feature in &mut update.feature_updates {
                 if std::mem::take(&mut feature.allow_downgrade) {
                     feature.upgrade_type = SAFE_DOWNGRADE;
                 }
             }
-            Frozen(update.into())
+            update.into()
         }
         other => other,
     }
 }
 
 /// True for a client's requests that only the active controller can serve.
-fn is_for_controller(request: &AnyRequest) -> bool {
-    match request {
-        Frozen(body) => {
-            caller_of(body.key()) == Caller::Client
-                && matches!(body.part(), Part::Controller | Part::Quorum)
-        }
-        Added(body) => body.part() == added::Part::Controller,
-    }
+fn is_for_controller(request: &Request) -> bool {
+    caller_of(request.key()) == Caller::Client
+        && matches!(request.part(), Part::Controller | Part::Quorum)
 }
 
 impl Serve<ApiVersionsRequest, RequestContext, ()> for Broker {

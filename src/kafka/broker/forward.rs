@@ -11,10 +11,11 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_controller::ANONYMOUS;
 use tabmq_effects::{Lane, PeerRequester, PeerResult, Reply, RequestId, Turn};
-use tabmq_protocol::any::AnyRequest;
 use tabmq_protocol::compact::{Reader, Writer};
 use tabmq_protocol::messages::{EnvelopeRequest, EnvelopeResponse};
-use tabmq_protocol::{ErrorCode, Response, StrBytes, decode_response, encode_response};
+use tabmq_protocol::{
+    ErrorCode, Request, Response, StrBytes, decode_response, encode_request, encode_response,
+};
 
 use super::RequestContext;
 
@@ -24,7 +25,7 @@ const RETRY: Duration = Duration::from_millis(50);
 /// The message of REQUEST_TIMED_OUT.
 const TIMED_OUT: &str = "The controller did not answer in time.";
 
-/// Requests on their way to the controller. It has no `Debug`, because they may contain keys.
+/// Requests on their way to the controller.
 #[derive(Clone, Default)]
 pub struct Forwarder {
     next: u64,
@@ -39,7 +40,7 @@ pub struct Forwarder {
 struct Forwarded {
     context: RequestContext,
     user: StrBytes,
-    body: AnyRequest,
+    body: Request,
     deadline: Instant,
     /// When to try next; `None` while an attempt is under way.
     retry_at: Option<Instant>,
@@ -51,7 +52,7 @@ impl Forwarder {
         &mut self,
         context: RequestContext,
         user: StrBytes,
-        body: AnyRequest,
+        body: Request,
         deadline: Instant,
     ) {
         self.next += 1;
@@ -150,7 +151,7 @@ fn envelope(
         .client
         .as_ref()
         .map(|client| client.client_id.as_str());
-    let bytes = match body.clone().encode(context.version, 0, client_id) {
+    let bytes = match encode_request(context.version, 0, client_id, body.clone()) {
         Ok(bytes) => bytes,
         Err(error) => panic!("a request that was read can't be written: {error}"),
     };
@@ -165,7 +166,7 @@ fn envelope(
         principal.no_tags();
     }
     EnvelopeRequest::default()
-        .with_request_data(bytes.slice(4..))
+        .with_request_data(bytes.slice(4..).into())
         .with_request_principal(Some(principal.finish().into()))
         .with_client_host_address(Bytes::from_static(&[127, 0, 0, 1]))
 }
@@ -180,11 +181,10 @@ pub fn user_of(envelope: &EnvelopeRequest) -> StrBytes {
     name.map_or(ANONYMOUS.into(), StrBytes::from)
 }
 
-/// Wraps the controller's response in an Envelope response, unless it is one already.
+/// Wraps the controller's response in an Envelope response.
 pub fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
-    let response = match reply {
-        Reply::Response(response) if !matches!(response, Response::Envelope(_)) => response,
-        other => return other,
+    let Reply::Response(response) = reply else {
+        return reply;
     };
     let envelope = match encode_response(version, correlation_id, response) {
         Ok(bytes) => EnvelopeResponse::default().with_response_data(Some(bytes.slice(4..))),
@@ -196,7 +196,7 @@ pub fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
 /// The response in the envelope, or `None` if the request must be sent again.
 fn unwrap_response(
     context: &RequestContext,
-    body: &AnyRequest,
+    body: &Request,
     result: PeerResult,
 ) -> Option<Response> {
     let Ok(Response::Envelope(envelope)) = result else {
@@ -205,11 +205,10 @@ fn unwrap_response(
     if envelope.error_code != 0 {
         return None;
     }
-    let AnyRequest::Frozen(body) = body else {
-        return Some(envelope.into());
-    };
-    let bytes = envelope.response_data?;
-    decode_response(body.key(), context.version, bytes)
-        .ok()
-        .map(|(_, response)| response)
+    let (_, response) =
+        decode_response(body.key(), context.version, envelope.response_data?).ok()?;
+    // Few clients repeat a change of credentials themselves.
+    let must_repeat = matches!(&response, Response::AlterUserScramCredentials(it)
+        if it.results.iter().any(|it| it.error_code == ErrorCode::NotController.code()));
+    (!must_repeat).then_some(response)
 }

@@ -57,7 +57,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 pub use connections::{Conn, SEND_BUFFER_BYTES};
-pub use faults::{Fault, FaultFilters, FaultHit, FaultRule, FaultRules, FaultSource};
+pub use faults::{Fault, FaultFilters, FaultHit, FaultRule, FaultRules};
 pub use held_clients::HoldClients;
 pub use hidden_topics::HideTopics;
 pub use logins::OfferLogin;
@@ -709,7 +709,7 @@ impl Broker {
         while let Some((slot, request)) = self.connections.next_request() {
             if !self.begins_offered_login(now, slot, &request) {
                 let token = self.token(Origin::Conn(slot));
-                self.metrics.request(now, token, request.api.key);
+                self.metrics.request(now, token, request.key);
                 self.serve(now, token, slot.conn, request);
             }
             served = true;

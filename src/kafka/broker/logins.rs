@@ -11,9 +11,8 @@ use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, sort_short};
 use tabmq_base::time::{Duration, Instant, Timers, earliest};
 use tabmq_effects::Reply;
-use tabmq_protocol::any::{AnyFrame, enveloped};
-use tabmq_protocol::login::{SaslAuthenticateRequest, SaslHandshakeRequest};
-use tabmq_protocol::{ApiMessage, ErrorCode, Refuse, Serve};
+use tabmq_protocol::messages::{SaslAuthenticateRequest, SaslHandshakeRequest};
+use tabmq_protocol::{ApiKey, ErrorCode, Refuse, RequestFrame, Serve, encode_request};
 use tabmq_sasl::server::{Context, Login, Need, Nonce, Step};
 use tabmq_sasl::users::ConfiguredUsers;
 
@@ -119,6 +118,7 @@ impl OfferLogin for Broker {
 impl Broker {
     /// Sets the users that have passwords. All brokers of a cluster must get the same ones.
     pub fn set_users(&mut self, users: ConfiguredUsers) {
+        self.control.controller.set_users(users.clone());
         self.logins.users = users;
     }
 
@@ -227,21 +227,23 @@ impl Broker {
         &mut self,
         now: Instant,
         slot: RequestSlot,
-        request: &AnyFrame,
+        request: &RequestFrame,
     ) -> bool {
-        let AnyFrame {
-            api,
+        let RequestFrame {
+            key,
             version,
             correlation_id,
             client_id,
             body,
-            ..
         } = request;
-        if api.key == SaslHandshakeRequest::KEY
+        if *key == ApiKey::SaslHandshake
             && let Some(nonce) = self.logins.offered.remove(&slot.conn)
-            && let Ok(frame) = body
-                .clone()
-                .encode(*version, *correlation_id, client_id.as_deref())
+            && let Ok(frame) = encode_request(
+                *version,
+                *correlation_id,
+                client_id.as_deref(),
+                body.clone(),
+            )
         {
             self.connections.reply(slot, Reply::None);
             self.require_login(now, slot.conn, nonce);
@@ -281,7 +283,7 @@ impl Broker {
             pending.is_past_faults |= request.is_some();
             let fault = request.and_then(|request| {
                 let client_id = request.client_id.as_deref().unwrap_or_default();
-                Some((self.faults.take(request.api.key, client_id)?, request))
+                Some((self.faults.take(request.key, client_id)?, request))
             });
 
             let refused = |frame| Step::Refused {
@@ -370,7 +372,7 @@ impl Serve<SaslHandshakeRequest, RequestContext, ()> for Broker {
         RequestContext { token, version, .. }: RequestContext,
     ) {
         let response = request.refuse(version, ErrorCode::IllegalSaslState, "");
-        self.fx.reply(token, enveloped(version, response.into()));
+        self.fx.reply(token, response);
     }
 }
 
@@ -382,6 +384,6 @@ impl Serve<SaslAuthenticateRequest, RequestContext, ()> for Broker {
     ) {
         let message = "SaslAuthenticate request received after successful authentication";
         let response = request.refuse(version, ErrorCode::IllegalSaslState, message);
-        self.fx.reply(token, enveloped(version, response.into()));
+        self.fx.reply(token, response);
     }
 }

@@ -9,7 +9,6 @@ use tabmq_base::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topi
 use tabmq_controller::{ANONYMOUS, PartitionState, Topic};
 use tabmq_coordinator::{ClientInfo, partition_for};
 use tabmq_effects::ReplyToken;
-use tabmq_protocol::any::AnyRequest;
 use tabmq_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use tabmq_protocol::messages::find_coordinator_response::Coordinator;
 use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
@@ -362,7 +361,7 @@ impl Broker {
                 version,
                 client,
             },
-            AnyRequest::Frozen(request.into()),
+            request.into(),
         );
     }
 

@@ -17,7 +17,7 @@ pub struct Metrics {
     meters: Meters,
     requests: SortedMap<&'static str, RequestStats>,
     /// The API key and the arrival time of each request without a response.
-    waiting: SortedMap<ReplyToken, (i16, Instant)>,
+    waiting: SortedMap<ReplyToken, (ApiKey, Instant)>,
 }
 
 /// Totals since the broker's start, although Kafka's names suggest rates. For a rate, divide the
@@ -113,7 +113,7 @@ impl Metrics {
         self.meters.frames_out_per_sec += 1;
     }
 
-    pub(super) fn request(&mut self, now: Instant, token: ReplyToken, key: i16) {
+    pub(super) fn request(&mut self, now: Instant, token: ReplyToken, key: ApiKey) {
         self.waiting.insert(token, (key, now));
     }
 
@@ -122,10 +122,7 @@ impl Metrics {
         let Some((key, since)) = self.waiting.remove(&token) else {
             return;
         };
-        let stats = self
-            .requests
-            .entry(ApiKey::try_from(key).map_or("Other", name))
-            .or_default();
+        let stats = self.requests.entry(name(key)).or_default();
         let ms = now.since(since).as_millis() as u64;
         stats.count += 1;
         stats.total_time_ms += ms;

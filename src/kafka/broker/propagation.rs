@@ -17,6 +17,9 @@ use super::{Broker, Origin};
 /// The longest wait after a change of topics or configs. It is short, because clients cope with a
 /// broker that is behind.
 const WAIT_MAX: Duration = Duration::from_millis(100);
+/// The longest wait after a change of credentials, for a broker that is active but does not report
+/// its progress. It is long, because clients give up after a refused login.
+const CREDENTIALS_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// At the controller: the responses to committed changes that some broker may not have replayed
 /// yet.
@@ -64,6 +67,7 @@ pub(super) fn waits_for_propagation(request: &ControllerRequest) -> bool {
             | ControllerRequest::DeleteTopics(_)
             | ControllerRequest::AlterConfigs(_)
             | ControllerRequest::IncrementalAlterConfigs(_)
+            | ControllerRequest::AlterUserScramCredentials(_)
     )
 }
 
@@ -74,6 +78,7 @@ pub(super) fn is_propagated_record(record: &MetadataRecord) -> bool {
         MetadataRecord::Partition { .. }
             | MetadataRecord::RemoveTopic { .. }
             | MetadataRecord::Config { .. }
+            | MetadataRecord::Credential(_)
     )
 }
 
@@ -86,6 +91,14 @@ impl Broker {
         records: &[MetadataRecord],
     ) -> ReplyToken {
         let log_end = Offset(self.quorum.log_end_offset().0 + records.len() as i64);
+        if let [MetadataRecord::Credential(_), ..] = records {
+            return self.token(Origin::Propagating {
+                outer,
+                end: log_end,
+                wait: CREDENTIALS_WAIT_MAX,
+            });
+        }
+
         let propagation = &mut self.control.propagation;
         if records.iter().any(is_propagated_record) {
             propagation.last_change = log_end;

@@ -8,7 +8,7 @@ use tabmq_base::config::{
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, Offset, TopicId, TopicName, TopicPartition};
-use tabmq_controller::{Changes, LogRecord, Resource, needs_recovery};
+use tabmq_controller::{Changes, MetadataRecord, Resource, needs_recovery};
 use tabmq_coordinator::KnownTopic;
 use tabmq_effects::Turn;
 use tabmq_protocol::batch::batches;
@@ -37,8 +37,9 @@ impl Broker {
         if self.quorum.wants_snapshot(now) {
             let values = self
                 .image
-                .log_records()
-                .map(|record| record.encode())
+                .records()
+                .iter()
+                .map(MetadataRecord::encode)
                 .collect();
             self.quorum.write_snapshot(
                 &mut Turn {
@@ -120,20 +121,18 @@ impl Broker {
             };
             for record in records {
                 let value = record.value.unwrap_or_default();
-                let Ok(decoded) = LogRecord::decode(&value) else {
+                let Ok(decoded) = MetadataRecord::decode(&value) else {
                     panic!(
                         "the metadata record at {} has an unknown schema",
                         record.offset
                     );
                 };
-                decoded.replay(&mut self.image, &mut self.unapplied);
+                self.image.replay(&decoded, &mut self.unapplied);
 
-                let must_report = match &decoded {
-                    LogRecord::Metadata(record) => {
-                        is_propagated_record(record) && self.caught_up && !self.control.is_active()
-                    }
-                    other => matches!(other, LogRecord::Credential(_)),
-                };
+                let must_report = matches!(decoded, MetadataRecord::Credential(_))
+                    || (is_propagated_record(&decoded)
+                        && self.caught_up
+                        && !self.control.is_active());
                 if must_report {
                     // The response to this change waits until the brokers report that they have
                     // replayed it: see `propagation.rs`.

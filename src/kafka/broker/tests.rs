@@ -2,15 +2,17 @@
 
 use tabmq_base::config::Profile;
 use tabmq_log::io::Recovered;
-use tabmq_protocol::login::alter_user_scram_credentials_request::ScramCredentialDeletion;
-use tabmq_protocol::login::{
-    AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, SaslAuthenticateRequest,
-    SaslAuthenticateResponse, SaslHandshakeRequest,
-};
 use tabmq_protocol::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
+use tabmq_protocol::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
 use tabmq_protocol::messages::create_topics_request::CreatableTopic;
+use tabmq_protocol::messages::{
+    Acl, AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, CreateAclsRequest,
+    DeleteAclsRequest, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
+};
 use tabmq_protocol::messages::{AlterClientQuotasRequest, ApiVersionsRequest, CreateTopicsRequest};
-use tabmq_protocol::{ApiMessage, ErrorCode, Request, any, encode_request};
+use tabmq_protocol::{
+    ApiKey, ErrorCode, Request, Response, decode_response, encode_request, typed,
+};
 use tabmq_sasl::Secret;
 use tabmq_sasl::users::ConfiguredUsers;
 
@@ -148,27 +150,12 @@ fn frame(request: impl Into<Request>) -> Bytes {
 }
 
 fn handshake(mechanism: &'static str) -> Bytes {
-    any::encode_request(
-        1,
-        1,
-        None,
-        SaslHandshakeRequest {
-            mechanism: mechanism.into(),
-        },
-    )
-    .unwrap()
+    frame(SaslHandshakeRequest::default().with_mechanism(mechanism.into()))
 }
 
 fn token(text: &str) -> Bytes {
-    any::encode_request(
-        1,
-        1,
-        None,
-        SaslAuthenticateRequest {
-            auth_bytes: text.to_owned().into(),
-        },
-    )
-    .unwrap()
+    let request = SaslAuthenticateRequest::default().with_auth_bytes(text.to_owned().into());
+    encode_request(1, 1, None, request.into()).unwrap()
 }
 
 fn create(name: &'static str) -> Bytes {
@@ -224,7 +211,7 @@ fn a_pipelined_request_is_served_only_after_a_successful_login() {
 fn a_fault_hits_a_request_of_a_login_or_of_credentials_once() {
     use std::cell::Cell;
     thread_local! {
-        static FAULT: Cell<(i16, Fault)> = const { Cell::new((0, Fault::LostResponse)) };
+        static FAULT: Cell<(ApiKey, Fault)> = const { Cell::new((ApiKey::Produce, Fault::LostResponse)) };
         static HITS: Cell<u32> = const { Cell::new(0) };
     }
     let rules = FaultRules {
@@ -241,12 +228,12 @@ fn a_fault_hits_a_request_of_a_login_or_of_credentials_once() {
     let frames = [
         handshake("PLAIN"),
         token("\0u1\0hush"),
-        any::encode_request(0, 7, None, delete).unwrap(),
+        typed::encode_request(0, 7, None, delete).unwrap(),
     ];
     let keys = [
-        SaslHandshakeRequest::KEY,
-        SaslAuthenticateRequest::KEY,
-        AlterUserScramCredentialsRequest::KEY,
+        ApiKey::SaslHandshake,
+        ApiKey::SaslAuthenticate,
+        ApiKey::AlterUserScramCredentials,
     ];
     let error = ErrorCode::PolicyViolation;
     let delay = Fault::Delay(Duration::from_secs(11));
@@ -276,17 +263,86 @@ fn a_fault_hits_a_request_of_a_login_or_of_credentials_once() {
             assert_eq!(
                 bench.broker.image().credentials().is_empty(),
                 !is_changed,
-                "{key} {fault:?}"
+                "{key:?} {fault:?}"
             );
             if let Some(last) = bench.sent.get(&1).and_then(|sent| sent.get(2)) {
                 let (id, body): (_, AlterUserScramCredentialsResponse) =
-                    any::decode_response(0, last.slice(4..)).unwrap();
+                    typed::decode_response(0, last.slice(4..)).unwrap();
                 assert_eq!(
                     (id, body.results[0].error_code),
                     (7, if is_changed { 0 } else { error.code() })
                 );
             }
         }
+    }
+}
+
+fn acl(topic: &'static str) -> Acl {
+    Acl::default()
+        .with_resource_type(2)
+        .with_resource_name(Some(topic.into()))
+}
+
+/// The errors that a client gets for DescribeAcls, CreateAcls and DeleteAcls of a topic.
+fn acl_errors(bench: &mut Bench, topic: &'static str) -> [i16; 3] {
+    let requests: [Request; 3] = [
+        acl(topic).into(),
+        CreateAclsRequest::default()
+            .with_creations(vec![acl(topic)])
+            .into(),
+        DeleteAclsRequest::default()
+            .with_filters(vec![acl(topic)])
+            .into(),
+    ];
+    requests.map(|request| {
+        let key = request.key();
+        bench.send(1, &[frame(request)]);
+        let last = bench.sent.get(&1).unwrap().last().unwrap().slice(4..);
+        match decode_response(key, newest_version(key), last).unwrap().1 {
+            Response::DescribeAcls(it) => it.error_code,
+            Response::CreateAcls(it) => it.results[0].error_code,
+            Response::DeleteAcls(it) => it.filter_results[0].error_code,
+            other => panic!("{other:?}"),
+        }
+    })
+}
+
+#[test]
+fn hidden_topics_and_faults_for_a_topic_apply_to_acls() {
+    let mut bench = Bench::running();
+    bench.broker.hide_queue_topics(Vec::new());
+    bench.broker.set_fault_rules(FaultRules {
+        pending: |_| {
+            let mut rule = FaultRule::new(0, Fault::Error(ErrorCode::PolicyViolation));
+            rule.topic = Some("faulty".to_owned());
+            vec![rule]
+        },
+        claim: |_, _| true,
+    });
+    bench.open(1);
+    bench
+        .broker
+        .set_listener(Conn::Client(1), 0, "localhost".to_owned());
+    bench.send(1, &[handshake("PLAIN"), token("\0u1\0hush")]);
+    for (topic, error) in [
+        ("orders", ErrorCode::SecurityDisabled),
+        ("__queues", ErrorCode::TopicAuthorizationFailed),
+        ("faulty", ErrorCode::PolicyViolation),
+    ] {
+        assert_eq!(acl_errors(&mut bench, topic), [error.code(); 3], "{topic}");
+    }
+}
+
+#[test]
+fn a_request_about_acls_is_limited_after_a_login_too() {
+    let mut bench = Bench::running();
+    bench.open(1);
+    bench.send(1, &[handshake("PLAIN"), token("\0u1\0hush")]);
+    let long = acl("orders").with_principal(Some("x".repeat(30_000).into()));
+    for (count, closed) in [(17, 0), (18, 1)] {
+        let request = CreateAclsRequest::default().with_creations(vec![long.clone(); count]);
+        bench.send(1, &[frame(request)]);
+        assert_eq!((bench.responses(1), bench.closed.len()), (3, closed));
     }
 }
 
@@ -322,7 +378,7 @@ fn each_tick_derives_the_keys_of_one_user_and_other_turns_derive_none() {
         );
         let challenge = bench.sent.get(&number).unwrap()[1].slice(4..);
         let (_, challenge) =
-            any::decode_response::<SaslAuthenticateResponse>(1, challenge).unwrap();
+            typed::decode_response::<SaslAuthenticateResponse>(1, challenge).unwrap();
         let nonce = str::from_utf8(&challenge.auth_bytes)
             .unwrap()
             .split(',')

@@ -10,8 +10,7 @@ use std::collections::VecDeque;
 
 use bytes::{Buf, Bytes};
 
-use tabmq_protocol::login::SaslHandshakeRequest;
-use tabmq_protocol::{ApiKey, ApiMessage, decode_metadata_brokers};
+use tabmq_protocol::{ApiKey, decode_metadata_brokers};
 
 /// The bytes of a request that are read: its API key and its version.
 const REQUEST_BYTES: usize = 4;
@@ -48,7 +47,7 @@ impl BrokerWatch {
             // because its responses are costly to follow.
             self.has_ended = key == ApiKey::Produce as i16
                 || key == ApiKey::Fetch as i16
-                || (key == SaslHandshakeRequest::KEY && version == 0);
+                || (key == ApiKey::SaslHandshake as i16 && version == 0);
             self.pending_requests
                 .push_back((key == ApiKey::Metadata as i16 && version >= 0).then_some(version));
         }

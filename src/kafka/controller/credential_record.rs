@@ -8,20 +8,14 @@
 //! A removal with the empty tagged field `CONFIGURED_TAG` also hides the credential that the user's
 //! configured password would give. It stays in the image and its snapshots. Kafka's tools skip the
 //! field.
-//!
-//! Credential records have a type of their own, because a new variant of the released enum of
-//! records would break Rust programs.
-
-use bytes::Bytes;
 
 use tabmq_protocol::compact::{Malformed, Reader, Writer};
 use tabmq_sasl::scram::Keys;
 use tabmq_sasl::users::{Change, Credential};
 use tabmq_sasl::{ScramMechanism, Secret};
 
-const FRAME_VERSION: u32 = 1;
-const SET: u32 = 11;
-const REMOVE: u32 = 22;
+pub(super) const SET: u32 = 11;
+pub(super) const REMOVE: u32 = 22;
 /// Far above the tags that Kafka assigns, which count from 0.
 const CONFIGURED_TAG: u32 = 10_000;
 /// The size of a record without its name and salt, at most.
@@ -40,16 +34,15 @@ pub struct CredentialRecord {
 }
 
 impl CredentialRecord {
-    /// Encodes the value of a log record.
-    pub fn encode(&self) -> Bytes {
-        let mut w = Writer::default();
-        w.varint(FRAME_VERSION);
-        w.varint(if matches!(self.change, Some(Change::Set(_))) {
-            SET
-        } else {
-            REMOVE
-        });
-        w.varint(0);
+    /// The record's type number.
+    pub(super) fn kind(&self) -> u32 {
+        match self.change {
+            Some(Change::Set(_)) => SET,
+            Some(Change::Deleted) | None => REMOVE,
+        }
+    }
+
+    pub(super) fn write(&self, w: &mut Writer) {
         w.string(&self.user);
         w.i8(self.mechanism.code());
         match &self.change {
@@ -67,15 +60,9 @@ impl CredentialRecord {
             Some(Change::Deleted) => w.tagged(vec![(CONFIGURED_TAG, Writer::default())]),
             None => w.no_tags(),
         }
-        Bytes::from(w.finish())
     }
 
-    pub(super) fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
-        let mut r = Reader::new(bytes);
-        let (FRAME_VERSION, kind @ (SET | REMOVE), 0) = (r.varint()?, r.varint()?, r.varint()?)
-        else {
-            return Err(Malformed);
-        };
+    pub(super) fn read(r: &mut Reader<'_>, kind: u32) -> Result<Self, Malformed> {
         let user = r.string()?;
         let mechanism = ScramMechanism::from_code(r.i8()?).ok_or(Malformed)?;
         let change = if kind == SET {
@@ -116,6 +103,7 @@ impl CredentialRecord {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::MetadataRecord;
 
     #[test]
     fn the_records_have_kafkas_bytes() {
@@ -140,15 +128,15 @@ mod tests {
             ),
         ];
         for (change, bytes) in cases {
-            let record = CredentialRecord {
+            let record = MetadataRecord::Credential(CredentialRecord {
                 user: "u".into(),
                 mechanism: ScramMechanism::Sha512,
                 change,
-            };
+            });
             assert_eq!(record.encode(), bytes);
             assert!(!format!("{record:?}").contains("200"), "a key is printed");
-            assert_eq!(CredentialRecord::decode(bytes), Ok(record));
-            assert_eq!(CredentialRecord::decode(&bytes[..6]), Err(Malformed));
+            assert_eq!(MetadataRecord::decode(bytes), Ok(record));
+            assert_eq!(MetadataRecord::decode(&bytes[..6]), Err(Malformed));
         }
     }
 }

@@ -2,17 +2,19 @@
 //! Kafka's errors.
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_protocol::login::alter_user_scram_credentials_request::ScramCredentialUpsertion;
-use tabmq_protocol::login::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
-use tabmq_protocol::login::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse};
-use tabmq_protocol::{ErrorCode, StrBytes};
+use tabmq_protocol::messages::alter_user_scram_credentials_request::ScramCredentialUpsertion;
+use tabmq_protocol::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
+use tabmq_protocol::messages::{
+    AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
+};
+use tabmq_protocol::{ErrorCode, Serve, StrBytes};
 use tabmq_sasl::scram::ITERATIONS_MIN;
 use tabmq_sasl::users::{Change, ConfiguredUsers, Credential};
 use tabmq_sasl::{ScramMechanism, Secret};
 
-use super::Controller;
 use super::credential_record::CredentialRecord;
 use super::limits::Refusal;
+use super::{Controller, ControllerRequestContext, Decision, MetadataRecord};
 
 /// Kafka's maximum.
 const ITERATIONS_MAX: u32 = 16_384;
@@ -24,13 +26,12 @@ const SALT_BYTES_MAX: usize = 1024;
 const RESET_RECORDS_MAX: usize = 2000;
 
 impl Controller {
-    /// Creates, replaces and deletes credentials. Returns the records to append, and the response
-    /// for when they are committed.
-    pub fn alter_credentials(
-        &mut self,
-        request: &AlterUserScramCredentialsRequest,
-        users: &ConfiguredUsers,
-    ) -> (Vec<CredentialRecord>, AlterUserScramCredentialsResponse) {
+    /// Sets the users whose passwords the host configures.
+    pub fn set_users(&mut self, users: ConfiguredUsers) {
+        self.users = users;
+    }
+
+    fn alter_credentials(&mut self, request: &AlterUserScramCredentialsRequest) -> Decision {
         let deletions = request
             .deletions
             .iter()
@@ -44,10 +45,7 @@ impl Controller {
         for (name, mechanism, upsertion) in deletions.chain(upsertions) {
             let position = *positions.entry(name.as_str()).or_insert(planned.len());
             match planned.get_mut(position) {
-                None => planned.push((
-                    name,
-                    self.plan_credential(name, mechanism, upsertion, users),
-                )),
+                None => planned.push((name, self.plan_credential(name, mechanism, upsertion))),
                 Some((_, earlier @ Ok(_))) => {
                     let message = "A user credential cannot be altered twice in the same request";
                     *earlier = Err((ErrorCode::DuplicateResource, message.to_owned()));
@@ -56,13 +54,13 @@ impl Controller {
             }
         }
 
-        let mut user_count = users.with_credentials(self.image.credentials()).len();
+        let mut user_count = self.users.with_credentials(self.image.credentials()).len();
         let mut records = Vec::new();
         let mut results = Vec::new();
         for (name, record) in planned {
             let mut result = AlterUserScramCredentialsResult::default().with_user(name.clone());
-            match record.and_then(|record| self.apply_credential(record, users, &mut user_count)) {
-                Ok(record) => records.push(record),
+            match record.and_then(|record| self.apply_credential(record, &mut user_count)) {
+                Ok(record) => records.push(MetadataRecord::Credential(record)),
                 Err((error, message)) => {
                     (result.error_code, result.error_message) =
                         (error.code(), Some(message.into()));
@@ -70,26 +68,25 @@ impl Controller {
             }
             results.push(result);
         }
-        (
+        let response = AlterUserScramCredentialsResponse::default().with_results(results);
+        Decision {
             records,
-            AlterUserScramCredentialsResponse::default().with_results(results),
-        )
+            response: Some(response.into()),
+            ..Decision::default()
+        }
     }
 
-    /// Returns records that undo stored changes, so that only the configured users remain. Call it
-    /// until there are none.
-    pub fn reset_credentials(&mut self) -> Vec<CredentialRecord> {
+    /// Undoes stored changes, so that only the configured users remain. Call it until its decision
+    /// has no records.
+    pub fn reset_credentials(&mut self) -> Decision {
         let stored = self.image.credential_records().take(RESET_RECORDS_MAX);
-        let records: Vec<_> = stored
-            .map(|record| CredentialRecord {
-                change: None,
-                ..record
-            })
-            .collect();
-        records
-            .iter()
-            .for_each(|record| self.image.replay_credential(record));
-        records
+        let mut decision = Decision::default();
+        for mut record in stored.collect::<Vec<_>>() {
+            record.change = None;
+            self.image.replay_credential(&record);
+            decision.records.push(MetadataRecord::Credential(record));
+        }
+        decision
     }
 
     /// Validates a change and returns its record. Without `upsertion`, the change is a deletion.
@@ -98,7 +95,6 @@ impl Controller {
         name: &str,
         mechanism: i8,
         upsertion: Option<&ScramCredentialUpsertion>,
-        users: &ConfiguredUsers,
     ) -> Result<CredentialRecord, Refusal> {
         if name.is_empty() {
             return Err((
@@ -118,14 +114,15 @@ impl Controller {
                 credential_of(mechanism, upsertion)
                     .map_err(|why| (ErrorCode::UnacceptableCredential, why))?,
             )),
-            None if users
+            None if self
+                .users
                 .iterations(self.image.credentials(), name, mechanism)
                 .is_none() =>
             {
                 let message = "Attempt to delete a user credential that does not exist";
                 return Err((ErrorCode::ResourceNotFound, message.to_owned()));
             }
-            None => users.contains(name).then_some(Change::Deleted),
+            None => self.users.contains(name).then_some(Change::Deleted),
         };
         Ok(CredentialRecord {
             user: name.to_owned(),
@@ -138,17 +135,19 @@ impl Controller {
     fn apply_credential(
         &mut self,
         record: CredentialRecord,
-        users: &ConfiguredUsers,
         user_count: &mut usize,
     ) -> Result<CredentialRecord, Refusal> {
-        let existed = users.has_credential(self.image.credentials(), &record.user);
+        let existed = self
+            .users
+            .has_credential(self.image.credentials(), &record.user);
         if !existed && *user_count >= USERS_MAX {
             return Err((
                 ErrorCode::PolicyViolation,
                 format!("The limit of {USERS_MAX} users is reached"),
             ));
         }
-        if users
+        if self
+            .users
             .iterations(self.image.credentials(), &record.user, record.mechanism)
             .is_none()
         {
@@ -156,9 +155,21 @@ impl Controller {
         }
 
         self.image.replay_credential(&record);
-        let exists = users.has_credential(self.image.credentials(), &record.user);
+        let exists = self
+            .users
+            .has_credential(self.image.credentials(), &record.user);
         *user_count = *user_count + usize::from(exists) - usize::from(existed);
         Ok(record)
+    }
+}
+
+impl Serve<AlterUserScramCredentialsRequest, ControllerRequestContext, Decision> for Controller {
+    fn serve(
+        &mut self,
+        request: AlterUserScramCredentialsRequest,
+        _: ControllerRequestContext,
+    ) -> Decision {
+        self.alter_credentials(&request)
     }
 }
 
@@ -192,16 +203,17 @@ mod tests {
     use tabmq_base::config::{BrokerConfig, Profile};
     use tabmq_base::rng::Rng;
     use tabmq_base::types::BrokerId;
-    use tabmq_protocol::login::alter_user_scram_credentials_request::ScramCredentialDeletion;
+    use tabmq_protocol::Response;
+    use tabmq_protocol::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
 
     use super::*;
-    use crate::{Changes, LogRecord, MetadataImage};
+    use crate::{Changes, MetadataImage};
 
     fn controller() -> Controller {
-        Controller::new(
-            &BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]),
-            Rng::new(1),
-        )
+        let config = BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]);
+        let mut controller = Controller::new(&config, Rng::new(1));
+        controller.set_users(users());
+        controller
     }
 
     fn users() -> ConfiguredUsers {
@@ -232,13 +244,12 @@ mod tests {
             deletions: deleted.iter().map(deletion).collect(),
             upsertions: set.iter().map(upsertion).collect(),
         };
-        controller
-            .alter_credentials(&request, &users())
-            .1
-            .results
-            .iter()
-            .map(|one| one.error_code)
-            .collect()
+        let Some(Response::AlterUserScramCredentials(response)) =
+            controller.alter_credentials(&request).response
+        else {
+            panic!("no response")
+        };
+        response.results.iter().map(|one| one.error_code).collect()
     }
 
     fn iterations(controller: &Controller, name: &str) -> [Option<u32>; 2] {
@@ -257,7 +268,7 @@ mod tests {
             alter(controller, &["app"], &[]),
             [ErrorCode::ResourceNotFound.code()]
         );
-        assert_eq!(controller.reset_credentials().len(), 2);
+        assert_eq!(controller.reset_credentials().records.len(), 2);
         assert_eq!(
             (iterations(controller, "app"), iterations(controller, "ann")),
             ([Some(4096); 2], [None; 2])
@@ -271,10 +282,9 @@ mod tests {
         alter(controller, &[], &["ann", "bob"]);
         alter(controller, &["app", "bob"], &[]);
         let mut image = MetadataImage::default();
-        for record in controller.image.log_records() {
-            LogRecord::decode(&record.encode())
-                .unwrap()
-                .replay(&mut image, &mut Changes::default());
+        for record in controller.image.records() {
+            let decoded = MetadataRecord::decode(&record.encode()).unwrap();
+            image.replay(&decoded, &mut Changes::default());
         }
         assert_eq!(image, controller.image);
         assert_eq!(

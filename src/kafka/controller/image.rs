@@ -231,12 +231,13 @@ impl MetadataImage {
                 self.replay_quota(entity, key, *value)
             }
             MetadataRecord::ProducerIds { next, .. } => self.next_producer_id = *next,
+            MetadataRecord::Credential(record) => self.replay_credential(record),
             MetadataRecord::NoOp => {}
         }
     }
 
     /// Replays a record of SCRAM credentials.
-    pub fn replay_credential(&mut self, record: &CredentialRecord) {
+    pub(super) fn replay_credential(&mut self, record: &CredentialRecord) {
         let CredentialRecord {
             user,
             mechanism,

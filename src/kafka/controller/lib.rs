@@ -17,7 +17,6 @@ mod elections;
 mod features;
 mod image;
 mod limits;
-mod log_record;
 mod mutations;
 mod partition;
 mod partitions;
@@ -40,11 +39,11 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, LogId, Offset, PartitionIndex, TopicName};
 use tabmq_protocol::Response;
+use tabmq_sasl::users::ConfiguredUsers;
 
 pub use credential_record::CredentialRecord;
 pub use features::{ELR_FEATURE, FEATURES, Feature, GROUP_VERSION, KRAFT_FEATURE, SHARE_VERSION};
 pub use image::{BrokerRegistration, Changes, MetadataImage, Topic};
-pub use log_record::LogRecord;
 use mutations::Bucket;
 pub use partition::{PartitionChange, PartitionState};
 pub use quotas::{ANONYMOUS, QuotaEntity, QuotaValue};
@@ -96,6 +95,8 @@ pub struct Controller {
     has_unapplied_configs: bool,
     /// The token buckets for `controller_mutation_rate`, by client.
     mutations: SortedMap<QuotaEntity, Bucket>,
+    /// The users whose passwords the host configures.
+    users: ConfiguredUsers,
 }
 
 impl Controller {
@@ -111,6 +112,7 @@ impl Controller {
             needs_feature_levels: false,
             has_unapplied_configs: false,
             mutations: SortedMap::new(),
+            users: ConfiguredUsers::default(),
         }
     }
 

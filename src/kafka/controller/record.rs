@@ -10,6 +10,7 @@ use tabmq_base::types::{
 };
 use tabmq_protocol::compact::{Malformed, Reader, Writer};
 
+use super::credential_record::{self, CredentialRecord};
 use super::partition::{PartitionChange, PartitionState};
 use super::quotas::{QuotaEntity, QuotaValue};
 
@@ -44,6 +45,8 @@ pub enum MetadataRecord {
         /// True if the broker is fenced.
         fenced: bool,
     },
+    /// UserScramCredentialRecord (11) or RemoveUserScramCredentialRecord (22), version 0.
+    Credential(CredentialRecord),
     /// TopicRecord (2), version 0.
     Topic {
         /// The topic's name.
@@ -193,6 +196,7 @@ impl MetadataRecord {
             MetadataRecord::RegisterBroker { .. } => (0, 1),
             MetadataRecord::UnregisterBroker { .. } => (1, 0),
             MetadataRecord::Topic { .. } => (2, 0),
+            MetadataRecord::Credential(record) => (record.kind(), 0),
             MetadataRecord::Partition { state, .. } => (
                 3,
                 if state.elr.is_empty() && state.last_known_elr.is_empty() {
@@ -221,6 +225,7 @@ impl MetadataRecord {
 
     fn write(&self, w: &mut Writer) {
         match self {
+            MetadataRecord::Credential(record) => record.write(w),
             MetadataRecord::RegisterBroker {
                 id,
                 incarnation,
@@ -398,6 +403,9 @@ impl MetadataRecord {
                 epoch: BrokerEpoch(r.i64()?),
             }),
             (3, version @ 0..=ELR_VERSION) => read_partition(&mut r, version),
+            (kind @ (credential_record::SET | credential_record::REMOVE), 0) => {
+                CredentialRecord::read(&mut r, kind).map(MetadataRecord::Credential)
+            }
             (4, 0) => read_config(&mut r),
             (5, 0..=ELR_VERSION) => read_partition_change(&mut r),
             (9, 0) => Ok(MetadataRecord::RemoveTopic {

@@ -12,8 +12,7 @@ use super::record::{MetadataRecord, Resource};
 const NO_BROKER: (BrokerId, BrokerEpoch) = (BrokerId(-1), BrokerEpoch(-1));
 
 impl MetadataImage {
-    /// The records that build this image from an empty one, except for its credentials. See
-    /// [`Self::log_records`].
+    /// The records that build this image from an empty one.
     pub fn records(&self) -> Vec<MetadataRecord> {
         let feature = |(name, level): (&String, &i16)| {
             let name = name.clone();
@@ -106,6 +105,7 @@ impl MetadataImage {
                 next: self.next_producer_id(),
             });
         }
+        records.extend(self.credential_records().map(MetadataRecord::Credential));
         records
     }
 }

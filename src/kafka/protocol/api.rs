@@ -4,21 +4,24 @@
 //! A row is
 //!
 //! ```text
-//! KEY Name first..=last from CALLER error SHAPE [within FIELD];
+//! KEY Name first..=last from CALLER error SHAPE [within FIELD] [up_to LIMIT];
 //! ```
 //!
 //! under the heading of the part that serves it. `CALLER` is `client`, `peer` (another broker) or
 //! `any`. `SHAPE` says where an error goes: `code` is a field `error_code` of the response,
 //! `code_and_message` also has `error_message`, and `each` is a hand-written [`Refuse`] that
 //! repeats the error for each thing the request names. `FIELD` is the request's own timeout in ms.
+//! `LIMIT` is the largest request in bytes, if that is less than the limit of all frames.
 //!
-//! There are two tables. The enums of the first are released and can't grow, so a new API goes into
-//! [`added`]. Its fields go into a module like `login`, because `messages` is released too. The
-//! broker does not compile until it implements [`Serve`] for the new request.
+//! The broker does not compile until the part implements [`Serve`] for each of its requests.
 
 use super::codec::{Message, Record};
 use super::messages::*;
 use super::{ErrorCode, StrBytes};
+
+/// The largest frame before a login, and the largest request about logins, credentials or ACLs:
+/// Kafka's default of `sasl.server.max.receive.size`.
+pub const SECURITY_BYTES_MAX: usize = 512 * 1024;
 
 /// Serves requests of type `R`. A part of the broker implements this for each of its APIs in the
 /// table. `Context` is the additional data that the part needs for a request.
@@ -43,51 +46,30 @@ pub trait ApiList {
     const KEYS: &[ApiKey];
 }
 
-/// The request or the response of an API in either table.
+/// The request or the response of an API.
 pub trait ApiMessage: Message {
     /// Its API key.
-    const KEY: i16;
+    const KEY: ApiKey;
 }
 
-/// A row of either table.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-#[allow(missing_docs)]
-pub struct Api {
-    pub key: i16,
-    pub name: &'static str,
-    /// The first and the last version that is served.
-    pub versions: (i16, i16),
-    pub caller: Caller,
+/// The APIs that ApiVersions reports to clients, with their first and last versions, ascending by
+/// key.
+pub fn advertised_versions() -> impl Iterator<Item = (ApiKey, i16, i16)> {
+    (0..256)
+        .filter_map(|key| ApiKey::try_from(key).ok())
+        .filter(|key| caller_of(*key) != Caller::Peer)
+        .map(|key| {
+            let (min, max) = supported_versions(key);
+            // Kafka advertises Produce from version 0, although it refuses 0 to 2: older versions
+            // of librdkafka derive the broker's features from it.
+            (key, if key == ApiKey::Produce { 0 } else { min }, max)
+        })
 }
 
-impl Api {
-    /// `None` if the key is not served.
-    pub fn of(key: i16) -> Option<Self> {
-        row(key).or_else(|| added::row(key))
+impl std::fmt::Debug for ApiKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.name())
     }
-
-    /// The APIs and versions that ApiVersions reports to clients, ascending by key.
-    pub fn advertised() -> impl Iterator<Item = Self> {
-        (0..256)
-            .filter_map(Self::of)
-            .filter(|api| api.caller != Caller::Peer)
-            .map(|api| match api.key {
-                // Kafka advertises Produce from version 0, although it refuses 0 to 2: older
-                // versions of librdkafka derive the broker's features from it.
-                ProduceRequest::KEY => Self {
-                    versions: (0, api.versions.1),
-                    ..api
-                },
-                _ => api,
-            })
-    }
-}
-
-/// The versions that ApiVersions reports to clients for each [`ApiKey`], ascending by key.
-pub fn advertised_versions() -> Vec<(ApiKey, i16, i16)> {
-    let frozen = |api: Api| Some((api.key.try_into().ok()?, api.versions.0, api.versions.1));
-    Api::advertised().filter_map(frozen).collect()
 }
 
 const fn is_listed(key: i16, keys: &[ApiKey]) -> bool {
@@ -98,18 +80,29 @@ const fn is_listed(key: i16, keys: &[ApiKey]) -> bool {
 }
 
 macro_rules! apis {
-    ($(#![$openness:meta])? $(
+    ($(
         $(#[$part_doc:meta])*
         $part:ident $part_request:ident {
             $($key:literal $name:ident $min:literal ..= $max:literal
-                from $caller:ident error $shape:ident $(within $timeout:ident)?;)*
+                from $caller:ident error $shape:ident $(within $timeout:ident)? $(up_to $limit:ident)?;)*
         }
     )*) => { pastey::paste! {
         /// The APIs served.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[allow(missing_docs)]
-        $(#[$openness])?
         pub enum ApiKey { $($($name = $key,)*)* }
+
+        impl ApiKey {
+            /// Its name in Kafka's protocol guide, such as `Produce`.
+            pub fn name(self) -> &'static str {
+                match self { $($(ApiKey::$name => stringify!($name),)*)* }
+            }
+
+            /// The size of its largest request, in bytes.
+            pub(crate) fn request_bytes_max(self) -> usize {
+                match self { $($(ApiKey::$name => apis!(@limit $($limit)?),)*)* }
+            }
+        }
 
         impl TryFrom<i16> for ApiKey {
             type Error = ();
@@ -125,13 +118,11 @@ macro_rules! apis {
         /// A request body of one of the APIs served.
         #[derive(Debug, Clone, PartialEq)]
         #[allow(missing_docs, clippy::large_enum_variant)]
-        $(#[$openness])?
         pub enum Request { $($($name([<$name Request>]),)*)* }
 
         /// A response body of one of the APIs served.
         #[derive(Debug, Clone, PartialEq)]
         #[allow(missing_docs, clippy::large_enum_variant)]
-        $(#[$openness])?
         pub enum Response { $($($name([<$name Response>]),)*)* }
 
         /// The parts of a broker that serve requests.
@@ -175,8 +166,8 @@ macro_rules! apis {
             impl From<[<$name Request>]> for $part_request {
                 fn from(body: [<$name Request>]) -> Self { $part_request::$name(body) }
             }
-            impl ApiMessage for [<$name Request>] { const KEY: i16 = $key; }
-            impl ApiMessage for [<$name Response>] { const KEY: i16 = $key; }
+            impl ApiMessage for [<$name Request>] { const KEY: ApiKey = ApiKey::$name; }
+            impl ApiMessage for [<$name Response>] { const KEY: ApiKey = ApiKey::$name; }
             apis!(@refuse $shape [<$name Request>] [<$name Response>]);
         )*)*
 
@@ -278,16 +269,12 @@ macro_rules! apis {
         pub fn caller_of(key: ApiKey) -> Caller {
             match key { $($(ApiKey::$name => apis!(@caller $caller),)*)* }
         }
-
-        pub(crate) fn row(key: i16) -> Option<Api> {
-            let api = ApiKey::try_from(key).ok()?;
-            let name = match api { $($(ApiKey::$name => stringify!($name),)*)* };
-            Some(Api { key, name, versions: supported_versions(api), caller: caller_of(api) })
-        }
     } };
     (@caller client) => { Caller::Client };
     (@caller peer) => { Caller::Peer };
     (@caller any) => { Caller::Any };
+    (@limit) => { usize::MAX };
+    (@limit $limit:ident) => { $limit };
     (@timeout $body:ident) => { None };
     (@timeout $body:ident $field:ident) => { Some($body.$field) };
     (@throttle DescribeQuorum $body:ident) => { None };
@@ -365,6 +352,11 @@ apis! {
         90 DescribeShareGroupOffsets 0..=1 from any error each;
         91 AlterShareGroupOffsets 0..=0 from client error code_and_message;
         92 DeleteShareGroupOffsets 0..=0 from client error code_and_message;
+        17 SaslHandshake 0..=1 from client error code up_to SECURITY_BYTES_MAX;
+        36 SaslAuthenticate 0..=2 from client error code_and_message up_to SECURITY_BYTES_MAX;
+        29 DescribeAcls 1..=3 from client error code_and_message up_to SECURITY_BYTES_MAX;
+        30 CreateAcls 1..=3 from client error each up_to SECURITY_BYTES_MAX;
+        31 DeleteAcls 1..=3 from client error each up_to SECURITY_BYTES_MAX;
         58 Envelope 0..=0 from peer error code;
     }
     /// Any broker serves these for the replicas that it hosts.
@@ -421,6 +413,7 @@ apis! {
         45 AlterPartitionReassignments 0..=1 from client error code_and_message within timeout_ms;
         46 ListPartitionReassignments 0..=0 from client error code_and_message within timeout_ms;
         49 AlterClientQuotas 0..=1 from client error each;
+        51 AlterUserScramCredentials 0..=0 from client error each up_to SECURITY_BYTES_MAX;
         57 UpdateFeatures 0..=2 from client error code_and_message within timeout_ms;
         64 UnregisterBroker 0..=0 from client error code_and_message;
         56 AlterPartition 2..=3 from peer error code;
@@ -439,31 +432,5 @@ apis! {
         52 Vote 0..=2 from peer error code;
         53 BeginQuorumEpoch 0..=1 from peer error code;
         54 EndQuorumEpoch 0..=1 from peer error code;
-    }
-}
-
-/// The table that can grow. `tabmq::` must not export it.
-// The functions for `Wire::only` are dead code here, because it takes no list of these APIs.
-#[allow(dead_code)]
-pub mod added {
-    use super::{Api, ApiList, ApiMessage, Caller, Record, Refuse, Serve, is_listed};
-    use crate::acl::*;
-    use crate::login::*;
-    use crate::{ErrorCode, Message, StrBytes};
-
-    apis! {
-        #![non_exhaustive]
-        /// Any broker.
-        Broker BrokerRequest {
-            17 SaslHandshake 0..=1 from client error code;
-            29 DescribeAcls 1..=3 from client error code_and_message;
-            30 CreateAcls 1..=3 from client error each;
-            31 DeleteAcls 1..=3 from client error each;
-            36 SaslAuthenticate 0..=2 from client error code_and_message;
-        }
-        /// The active controller.
-        Controller ControllerRequest {
-            51 AlterUserScramCredentials 0..=0 from client error each;
-        }
     }
 }

@@ -8,8 +8,6 @@
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
 mod aborted;
-pub mod acl;
-pub mod any;
 mod api;
 pub mod batch;
 pub mod checksum;
@@ -22,25 +20,26 @@ pub mod control;
 pub mod error;
 pub mod fetch_session;
 pub mod frame;
-pub mod login;
 pub mod marker;
 pub mod messages;
 pub mod records;
 mod refusals;
+mod secret_bytes;
 mod str_bytes;
-pub mod transaction_log;
+pub mod typed;
 mod wire;
 
 pub use aborted::Aborted;
 pub use api::{
-    Api, ApiKey, ApiList, ApiMessage, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part,
-    PartRequest, QuorumRequest, Refuse, ReplicaRequest, Request, Response, Serve, ShareRequest,
-    added, advertised_versions, caller_of, newest_version, supported_versions,
+    ApiKey, ApiList, ApiMessage, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part,
+    PartRequest, QuorumRequest, Refuse, ReplicaRequest, Request, Response, SECURITY_BYTES_MAX,
+    Serve, ShareRequest, advertised_versions, caller_of, newest_version, supported_versions,
 };
 pub use codec::Message;
 pub use error::ErrorCode;
+pub use secret_bytes::SecretBytes;
 pub use str_bytes::StrBytes;
 pub use wire::{
     DecodeError, RequestFrame, Wire, decode_metadata_brokers, decode_numbered, decode_request,
-    decode_response, encode_numbered, encode_request, encode_response,
+    decode_response, describe_unserved_version, encode_numbered, encode_request, encode_response,
 };

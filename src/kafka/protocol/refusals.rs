@@ -3,8 +3,6 @@
 
 use tabmq_base::sorted::SortedSet;
 
-use super::login::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
-use super::login::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse};
 use super::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnTopicResult,
 };
@@ -12,9 +10,12 @@ use super::messages::alter_configs_response::AlterConfigsResourceResponse as Alt
 use super::messages::alter_replica_log_dirs_response::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,
 };
+use super::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
 use super::messages::api_versions_response::ApiVersion;
+use super::messages::create_acls_response::AclCreationResult;
 use super::messages::create_partitions_response::CreatePartitionsTopicResult;
 use super::messages::create_topics_response::CreatableTopicResult;
+use super::messages::delete_acls_response::DeleteAclsFilterResult;
 use super::messages::delete_groups_response::DeletableGroupResult;
 use super::messages::delete_records_response::{
     DeleteRecordsPartitionResult, DeleteRecordsTopicResult,
@@ -51,7 +52,7 @@ use super::messages::write_txn_markers_response::{
 };
 use super::messages::*;
 
-use super::{Api, ApiMessage, ErrorCode, Refuse, StrBytes};
+use super::{ApiKey, ErrorCode, Refuse, StrBytes, supported_versions};
 
 /// The first version of FindCoordinator for several coordinators at once.
 const FIND_BATCHED: i16 = 4;
@@ -76,24 +77,16 @@ impl Refuse for ApiVersionsRequest {
     /// The response to an unknown version contains only the API ApiVersions, so that the client can
     /// choose a supported version (KIP-511).
     fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> ApiVersionsResponse {
-        let named = Api::of(Self::KEY)
-            .filter(|_| error == ErrorCode::UnsupportedVersion)
-            .into_iter();
-        let named = named.map(
-            |Api {
-                 key,
-                 versions: (min, max),
-                 ..
-             }| {
-                ApiVersion::default()
-                    .with_api_key(key)
-                    .with_min_version(min)
-                    .with_max_version(max)
-            },
-        );
+        let (min, max) = supported_versions(ApiKey::ApiVersions);
+        let named = (error == ErrorCode::UnsupportedVersion).then(|| {
+            ApiVersion::default()
+                .with_api_key(ApiKey::ApiVersions as i16)
+                .with_min_version(min)
+                .with_max_version(max)
+        });
         ApiVersionsResponse::default()
             .with_error_code(error.code())
-            .with_api_keys(named.collect())
+            .with_api_keys(Vec::from_iter(named))
     }
 }
 
@@ -117,6 +110,28 @@ impl Refuse for AlterUserScramCredentialsRequest {
         let names = names.filter(|name| seen.insert(name.as_str())).cloned();
         Self::Answer::default()
             .with_results(names.map(|name| refused.clone().with_user(name)).collect())
+    }
+}
+
+impl Refuse for CreateAclsRequest {
+    type Answer = CreateAclsResponse;
+
+    fn refuse(&self, _: i16, error: ErrorCode, message: &str) -> Self::Answer {
+        let refused = AclCreationResult::default()
+            .with_error_code(error.code())
+            .with_error_message(Some(text(message)));
+        Self::Answer::default().with_results(vec![refused; self.creations.len()])
+    }
+}
+
+impl Refuse for DeleteAclsRequest {
+    type Answer = DeleteAclsResponse;
+
+    fn refuse(&self, _: i16, error: ErrorCode, message: &str) -> Self::Answer {
+        let refused = DeleteAclsFilterResult::default()
+            .with_error_code(error.code())
+            .with_error_message(Some(text(message)));
+        Self::Answer::default().with_filter_results(vec![refused; self.filters.len()])
     }
 }
 

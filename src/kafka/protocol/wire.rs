@@ -2,11 +2,11 @@
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-use super::StrBytes;
 use super::api::{ApiKey, ApiList, Request, Response, supported_versions};
 use super::codec::{Codec, Message, Record};
 use super::messages::metadata_response::{MetadataResponse, MetadataResponseBroker};
 use super::messages::{RequestHeader, ResponseHeader};
+use super::{ErrorCode, StrBytes};
 
 /// Why a frame could not be decoded.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -57,6 +57,15 @@ pub struct RequestFrame {
     pub client_id: Option<StrBytes>,
     /// The body.
     pub body: Request,
+}
+
+impl RequestFrame {
+    /// The frame of a response that refuses the whole request. `None` if it does not fit the
+    /// version.
+    pub fn refuse(&self, error: ErrorCode, message: &str) -> Option<Bytes> {
+        let response = self.body.refuse(self.version, error, message);
+        encode_response(self.version, self.correlation_id, response).ok()
+    }
 }
 
 /// A client's side of the protocol, for all APIs or for some. A program links in only the schemas
@@ -111,6 +120,7 @@ impl std::fmt::Debug for Wire {
 
 /// Reads a request frame (without its length prefix).
 pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
+    let frame_bytes = frame.len();
     let (header, body) = read_request_header(frame)?;
     let version = header.request_api_version;
     let correlation_id = header.correlation_id;
@@ -125,6 +135,9 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
             correlation_id,
         });
     }
+    if frame_bytes > key.request_bytes_max() {
+        return Err(malformed("the request is larger than its API allows"));
+    }
 
     let mut request = Request::blank(key);
     read_request_body(version, body, request.message())?;
@@ -135,6 +148,26 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
         client_id: header.client_id,
         body: request,
     })
+}
+
+/// If a frame is a request in a version that is not served, returns a message that says so and
+/// names the client. `www/sdk/cluster/refused-clients.js` recognizes the text by its beginning.
+pub fn describe_unserved_version(frame: Bytes) -> Option<String> {
+    let (header, _) = read_request_header(frame).ok()?;
+    let key = ApiKey::try_from(header.request_api_key).ok()?;
+    let (oldest, newest) = supported_versions(key);
+    let version = header.request_api_version;
+    let remedy = match version {
+        _ if (0..oldest).contains(&version) => {
+            "Kafka 4.0 has removed that version, so upgrade the client"
+        }
+        _ if version > newest => "Set the client to an older protocol version",
+        _ => return None,
+    };
+    let client = header.client_id.as_deref().unwrap_or_default();
+    Some(format!(
+        "{key:?} version {version} is not served. The client '{client:.255}' must use a version from {oldest} to {newest}. {remedy}"
+    ))
 }
 
 /// Reads a response frame (without its length prefix) to a request of `key` and `version`.
@@ -229,11 +262,11 @@ fn response_header_tags_since(key: i16, flexible_since: i16) -> i16 {
     }
 }
 
-pub(super) fn unknown(key: i16) -> DecodeError {
+fn unknown(key: i16) -> DecodeError {
     DecodeError::UnknownApi { key }
 }
 
-pub(super) fn malformed(reason: &'static str) -> DecodeError {
+fn malformed(reason: &'static str) -> DecodeError {
     DecodeError::Malformed { reason }
 }
 
@@ -247,13 +280,13 @@ fn skip_header_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> 
 }
 
 /// Reads a request's header, and returns it with the rest of the frame.
-pub(super) fn read_request_header(frame: Bytes) -> Result<(RequestHeader, Bytes), DecodeError> {
+fn read_request_header(frame: Bytes) -> Result<(RequestHeader, Bytes), DecodeError> {
     let mut header = RequestHeader::default();
     let rest = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
     Ok((header, rest))
 }
 
-pub(super) fn read_request_body(
+fn read_request_body(
     version: i16,
     rest: Bytes,
     (message, flexible_since): Body<'_>,

@@ -7,7 +7,7 @@ use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC};
 use tabmq_base::types::{
     LeaderEpoch, LogId, METADATA_TOPIC, Offset, PartitionIndex, TopicId, Uuid,
 };
-use tabmq_controller::LogRecord;
+use tabmq_controller::MetadataRecord;
 use tabmq_coordinator::schema::GroupRecord;
 use tabmq_coordinator::share::schema::ShareRecord;
 use tabmq_coordinator::transaction::schema::TxnRecord;
@@ -63,7 +63,8 @@ pub async fn recognize(
 fn topic_of(Record { key, value, .. }: &Record) -> Option<&'static str> {
     let value = value.as_ref();
     let Some(key) = key else {
-        return (LogRecord::decode(value?).ok()?.encode() == *value?).then_some(METADATA_TOPIC);
+        return (MetadataRecord::decode(value?).ok()?.encode() == *value?)
+            .then_some(METADATA_TOPIC);
     };
     let keys = [
         (

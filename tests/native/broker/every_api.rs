@@ -27,6 +27,12 @@ fn topic_name(value: &str) -> TopicName {
     TopicName(text(value))
 }
 
+fn acl(topic: TopicName) -> Acl {
+    Acl::default()
+        .with_resource_type(2)
+        .with_resource_name(Some(topic.0))
+}
+
 pub(super) fn served() -> impl Iterator<Item = (ApiKey, i16)> {
     let keys = (0..200).filter_map(|key| ApiKey::try_from(key).ok());
     let keys = keys.filter(|key| caller_of(*key) != Caller::Peer);
@@ -670,6 +676,31 @@ pub(super) fn request(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
             .with_timeout_ms(1000)
             .into(),
         ApiKey::RemoveRaftVoter => RemoveRaftVoterRequest::default().with_voter_id(99).into(),
+        ApiKey::SaslHandshake => SaslHandshakeRequest::default()
+            .with_mechanism(text("PLAIN"))
+            .into(),
+        ApiKey::SaslAuthenticate => SaslAuthenticateRequest::default()
+            .with_auth_bytes("token".into())
+            .into(),
+        ApiKey::AlterUserScramCredentials => {
+            let upsertion = alter_user_scram_credentials_request::ScramCredentialUpsertion {
+                name: text("ann"),
+                mechanism: 1,
+                iterations: 4096,
+                salt: "salt".into(),
+                salted_password: "salted".into(),
+            };
+            AlterUserScramCredentialsRequest::default()
+                .with_upsertions(vec![upsertion])
+                .into()
+        }
+        ApiKey::DescribeAcls => acl(topic).into(),
+        ApiKey::CreateAcls => CreateAclsRequest::default()
+            .with_creations(vec![acl(topic)])
+            .into(),
+        ApiKey::DeleteAcls => DeleteAclsRequest::default()
+            .with_filters(vec![acl(topic)])
+            .into(),
         other => panic!("{other:?} is served: give it a request here"),
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, Uuid};
-use tabmq_broker::{Fault, FaultFilters, FaultRule, FaultRules, FaultSource};
+use tabmq_broker::{Fault, FaultFilters, FaultRule, FaultRules};
 use tabmq_protocol::messages::*;
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, encode_request};
 use tabmq_sim::ToClient;
@@ -29,7 +29,7 @@ const RULES: FaultRules = FaultRules {
     pending: |api| {
         PENDING.with_borrow(|all| {
             all.iter()
-                .filter(|it| it.0 as i16 == api)
+                .filter(|it| it.0 == api)
                 .map(|it| it.1.clone())
                 .collect()
         })
@@ -509,24 +509,4 @@ fn a_share_session_keeps_a_partition_that_failed_and_its_records() {
         .filter(|it| !it.3.is_empty())
         .collect();
     assert_eq!(again, [&(1, 0, 0, vec![0])]);
-}
-
-#[test]
-fn a_source_for_whole_requests_gets_each_topic_once_by_its_name() {
-    let (mut bench, named) = cluster();
-    bench
-        .world
-        .broker_mut(BROKER)
-        .unwrap()
-        .set_fault_source(FaultSource {
-            concerns: |api| api == ApiKey::Produce,
-            take: |_, client_id, topics| {
-                (client_id == "bench" && topics == [TOPIC]).then_some(Fault::Error(ERROR))
-            },
-        });
-    let response = bench.ask(BROKER, 13, with_partitions(ApiKey::Produce, 13, &named));
-    assert_eq!(
-        partitions_of(&response),
-        expected(&[("0", true), ("1", true), ("2", true)])
-    );
 }

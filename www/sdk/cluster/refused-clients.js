@@ -1,6 +1,6 @@
 // Tells the console why a broker has cut off a client. As in Kafka, the client itself only sees its socket close.
 
-/** How `describe_unserved_version` in src/kafka/protocol/any.rs begins. */
+/** How `describe_unserved_version` in src/kafka/protocol/wire.rs begins. */
 const UNSERVED_VERSION = /^\w+ version \d+ is not served\. /
 /** Clients choose their own ids, so there can be any number of reasons. */
 const WARNINGS_MAX = 100

@@ -8,7 +8,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use tabmq_base::time::Duration;
 use tabmq_broker::{Fault, FaultFilters, FaultRule, FaultRules};
 use tabmq_protocol::error::wire_name;
-use tabmq_protocol::{Api, ApiKey, ErrorCode};
+use tabmq_protocol::{ApiKey, ErrorCode, advertised_versions};
 
 #[wasm_bindgen]
 extern "C" {
@@ -59,7 +59,7 @@ pub fn use_faults(faults: BrokerFaults) {
 
 pub const RULES: FaultRules = FaultRules {
     pending: |api| {
-        let rules = FAULTS.with_borrow(|faults| faults.as_ref()?.pending(api));
+        let rules = FAULTS.with_borrow(|faults| faults.as_ref()?.pending(api as i16));
         rules.iter().flatten().map(rule_of).collect()
     },
     claim: |rule, hit| {
@@ -106,9 +106,9 @@ pub fn fault_can_match(api: i16, group: bool, topic: bool, partition: bool) -> b
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = apiKeyNamed, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = apiKeyNamed))]
 pub fn api_key_named(name: &str) -> Option<i16> {
-    Api::advertised()
-        .find(|api| api.name == name)
-        .map(|api| api.key)
+    advertised_versions()
+        .find(|(key, ..)| key.name() == name)
+        .map(|(key, ..)| key as i16)
 }
 
 /// The code of an error, such as `NOT_ENOUGH_REPLICAS`.

@@ -19,10 +19,9 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, TopicId, TopicName, Uuid};
 use tabmq_effects::{Reply, ReplyToken};
-use tabmq_protocol::any::enveloped;
 use tabmq_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use tabmq_protocol::messages::{FetchRequest, FetchResponse};
-use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes, added};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 pub use requests::FaultFilters;
 pub use rule::{Fault, FaultHit, FaultRule, FaultRules};
@@ -30,22 +29,6 @@ pub use rule::{Fault, FaultHit, FaultRule, FaultRules};
 use super::{Broker, RequestContext};
 pub(super) use responses::MESSAGE;
 use target::{Failure, Target, Topic};
-
-/// How a broker asks its host for faults, if they concern only whole requests.
-#[derive(Debug, Clone, Copy)]
-pub struct FaultSource {
-    /// False if no pending fault is for this API.
-    pub concerns: fn(ApiKey) -> bool,
-    /// Takes the fault for a request of this API and client id, which names these topics.
-    pub take: fn(ApiKey, &str, Vec<String>) -> Option<Fault>,
-}
-
-/// The two ways in which a host can supply faults.
-#[derive(Debug, Clone, Copy)]
-enum Source {
-    Requests(FaultSource),
-    Rules(FaultRules),
-}
 
 /// The faults of one request.
 #[derive(Debug, Clone, Default)]
@@ -59,7 +42,7 @@ struct InjectedFaults {
 /// The source of a broker's faults, and the requests that they currently affect.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Faults {
-    source: Option<Source>,
+    source: Option<FaultRules>,
     /// The requests that have no reply yet.
     served: SortedMap<ReplyToken, InjectedFaults>,
     delayed: Vec<DelayedReply>,
@@ -75,10 +58,8 @@ struct DelayedReply {
 
 impl Faults {
     /// Takes the oldest fault for a request that names no topic and no group.
-    pub fn take(&self, key: i16, client_id: &str) -> Option<Fault> {
-        let Source::Rules(host) = self.source? else {
-            return None;
-        };
+    pub fn take(&self, key: ApiKey, client_id: &str) -> Option<Fault> {
+        let host = self.source?;
         let hits = |rule: &&FaultRule| {
             !rule.has_filter() && (host.claim)(rule, &FaultHit::new(client_id, None))
         };
@@ -86,25 +67,6 @@ impl Faults {
             .iter()
             .find(hits)
             .map(|rule| rule.fault)
-    }
-
-    /// Like `Broker::fault_for`, for the APIs of `tabmq_protocol::added`.
-    pub fn for_added(&mut self, context: &RequestContext, body: &added::Request) -> Option<Reply> {
-        let fault = self.take(body.key() as i16, &context.client.as_ref()?.client_id)?;
-        self.served.insert(
-            context.token,
-            InjectedFaults {
-                failures: Vec::new(),
-                rest: Some(fault),
-            },
-        );
-        let Fault::Error(error) = fault else {
-            return None;
-        };
-        Some(Reply::Response(enveloped(
-            context.version,
-            body.refuse(context.version, error, MESSAGE),
-        )))
     }
 
     /// Applies a request's faults to its reply. `None` while it is delayed.
@@ -179,15 +141,9 @@ impl Faults {
 }
 
 impl Broker {
-    /// From now on the broker asks `source` about each request of a client.
-    pub fn set_fault_source(&mut self, source: FaultSource) {
-        self.faults.source = Some(Source::Requests(source));
-    }
-
-    /// Like `set_fault_source`, for faults that may name a partition or a group.
-    #[doc(hidden)]
+    /// Makes the broker ask `rules` about each request of a client.
     pub fn set_fault_rules(&mut self, rules: FaultRules) {
-        self.faults.source = Some(Source::Rules(rules));
+        self.faults.source = Some(rules);
     }
 
     /// The reply for a request that is not to be carried out. Otherwise `body` loses the parts that
@@ -197,42 +153,19 @@ impl Broker {
         context: &RequestContext,
         body: &mut Request,
     ) -> Option<Reply> {
-        let source = self.faults.source?;
-        let api = body.key();
+        let host = self.faults.source?;
         let client_id = &context.client.as_ref()?.client_id;
+        let rules = host.pending_for(body.key(), client_id);
+        if rules.is_empty() {
+            return None;
+        }
+        if let Some(reply) = end_fetch_session(body) {
+            return Some(reply);
+        }
+
         // These are read first, because `apply` takes parts out of the request.
         let identities = causes::identities_of(body);
-
-        let injected = match source {
-            Source::Requests(source) => {
-                if !(source.concerns)(api) {
-                    return None;
-                }
-                if let Some(reply) = end_fetch_session(body) {
-                    return Some(reply);
-                }
-                let topics = self
-                    .targets_of(body)
-                    .into_iter()
-                    .filter_map(|target| target.topic);
-                let mut topics: Vec<String> = topics.map(|topic| topic.name.to_string()).collect();
-                topics.dedup();
-                InjectedFaults {
-                    failures: Vec::new(),
-                    rest: (source.take)(api, client_id, topics),
-                }
-            }
-            Source::Rules(host) => {
-                let rules = host.pending_for(api as i16, client_id);
-                if rules.is_empty() {
-                    return None;
-                }
-                if let Some(reply) = end_fetch_session(body) {
-                    return Some(reply);
-                }
-                self.apply(host, &rules, client_id, body)
-            }
-        };
+        let injected = self.apply(host, &rules, client_id, body);
 
         self.make_true(context.now, &injected, &identities);
         let refusal = match injected.rest {

@@ -3,13 +3,15 @@
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_controller::Resource;
-use tabmq_protocol::messages::TopicName;
+use tabmq_protocol::messages::{Acl, TopicName};
 use tabmq_protocol::{ApiKey, Request, StrBytes};
 
 use super::target::{Target, Topic, topic_of};
 
 /// FindCoordinator's `KeyType` for groups.
 const GROUP_KEY: i8 = 0;
+/// An ACL's `ResourceType` for topics.
+const ACL_TOPIC: i8 = 2;
 
 /// The filters that can match the requests of an API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -86,6 +88,9 @@ impl FaultFilters {
             | DeleteTopics
             | CreatePartitions
             | DescribeLogDirs
+            | DescribeAcls
+            | CreateAcls
+            | DeleteAcls
             | ListPartitionReassignments => Self {
                 topic: true,
                 ..none
@@ -370,6 +375,9 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
         Request::DescribeConfigs(it) => resources!(it),
         Request::AlterConfigs(it) => resources!(it),
         Request::IncrementalAlterConfigs(it) => resources!(it),
+        Request::DescribeAcls(it) => visitor.acls(std::slice::from_ref(it)),
+        Request::CreateAcls(it) => visitor.acls(&it.creations),
+        Request::DeleteAcls(it) => visitor.acls(&it.filters),
         _ => {}
     }
 }
@@ -408,6 +416,17 @@ impl Visitor<'_> {
     fn topic(&mut self, topic: Topic) {
         self.visit(&topic, None, 0);
         self.at += 1;
+    }
+
+    fn acls(&mut self, acls: &[Acl]) {
+        for acl in acls {
+            if let (ACL_TOPIC, Some(name)) = (acl.resource_type, &acl.resource_name) {
+                self.topic(Topic {
+                    name: name.clone(),
+                    ..Topic::default()
+                });
+            }
+        }
     }
 
     /// Returns false if the topic has lost all its partitions.

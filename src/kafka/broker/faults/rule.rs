@@ -1,7 +1,7 @@
 //! A fault as the host describes it: which requests it matches, and what happens to them.
 
 use tabmq_base::time::Duration;
-use tabmq_protocol::ErrorCode;
+use tabmq_protocol::{ApiKey, ErrorCode};
 
 use super::target::Target;
 
@@ -19,14 +19,14 @@ pub enum Fault {
 /// How a broker asks its host for faults.
 #[derive(Debug, Clone, Copy)]
 pub struct FaultRules {
-    /// The pending faults for an API key, oldest first.
-    pub pending: fn(i16) -> Vec<FaultRule>,
+    /// The pending faults for an API, oldest first.
+    pub pending: fn(ApiKey) -> Vec<FaultRule>,
     /// Counts a hit. Returns false if the fault has been used up or removed since `pending`.
     pub claim: fn(&FaultRule, &FaultHit<'_>) -> bool,
 }
 
 impl FaultRules {
-    pub(super) fn pending_for(self, key: i16, client_id: &str) -> Vec<FaultRule> {
+    pub(super) fn pending_for(self, key: ApiKey, client_id: &str) -> Vec<FaultRule> {
         let mut rules = (self.pending)(key);
         rules.retain(|rule| rule.client_id.as_ref().is_none_or(|id| id == client_id));
         rules

@@ -9,7 +9,6 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_effects::ReplyToken;
-use tabmq_protocol::any::AnyRequest::Frozen;
 use tabmq_protocol::messages::{HeartbeatRequest, HeartbeatResponse, JoinGroupRequest};
 
 use crate::connections::Connections;
@@ -189,7 +188,7 @@ impl Broker {
 
         let has_asked = !repeated.is_empty();
         for (context, request) in repeated {
-            self.serve_here(context, Frozen(request.into()));
+            self.serve_here(context, request.into());
         }
         has_asked
     }

@@ -20,7 +20,6 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{ProducerEpoch, ProducerId, TopicName, TopicPartition};
 use tabmq_protocol::messages::transaction_log_value::PartitionsSchema;
 use tabmq_protocol::messages::{TransactionLogKey, TransactionLogValue};
-use tabmq_protocol::transaction_log::ValueWithHost;
 use tabmq_protocol::{StrBytes, decode_numbered, encode_numbered};
 
 use super::state::{Status, Transaction};
@@ -35,48 +34,26 @@ pub struct TxnRecord {
     pub id: String,
     /// Its state.
     pub value: Option<Transaction>,
+    /// The host of its producer: a tab or worker that the producer can't outlive.
+    pub host: Option<String>,
 }
 
 impl TxnRecord {
     /// The key and the value.
     pub fn encode(&self) -> (Bytes, Option<Bytes>) {
-        HostedRecord {
-            record: self.clone(),
-            host: None,
-        }
-        .encode()
-    }
-
-    /// Decodes a record. `None` if it is of an unknown kind.
-    pub fn decode(key: &Bytes, value: Option<&Bytes>) -> Option<TxnRecord> {
-        HostedRecord::decode(key, value).map(|hosted| hosted.record)
-    }
-}
-
-/// A record with the host of its producer, for which the released `TxnRecord` has no field.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct HostedRecord {
-    pub(super) record: TxnRecord,
-    pub(super) host: Option<String>,
-}
-
-impl HostedRecord {
-    pub(super) fn encode(&self) -> (Bytes, Option<Bytes>) {
-        let id = StrBytes::from_string(self.record.id.clone());
+        let id = StrBytes::from_string(self.id.clone());
         let key = TransactionLogKey::default().with_transactional_id(id);
 
         let host = StrBytes::from_string(self.host.clone().unwrap_or_default());
-        let value = self.record.value.as_ref().map(|txn| ValueWithHost {
-            value: encode(txn),
-            host,
-        });
+        let value = self.value.as_ref().map(|txn| encode(txn).with_host(host));
         (
             encode_numbered(KEY_VERSION, key),
             value.map(|value| encode_numbered(VALUE_VERSION, value)),
         )
     }
 
-    pub(super) fn decode(key: &Bytes, value: Option<&Bytes>) -> Option<Self> {
+    /// Decodes a record. `None` if it is of an unknown kind.
+    pub fn decode(key: &Bytes, value: Option<&Bytes>) -> Option<Self> {
         let id = decode_numbered::<TransactionLogKey>(key.clone(), KEY_VERSION)?
             .transactional_id
             .to_string();
@@ -84,20 +61,18 @@ impl HostedRecord {
             return Some(Self::tombstone(id));
         };
 
-        let ValueWithHost { value, host } = decode_numbered(value.clone(), VALUE_VERSION)?;
-        let record = TxnRecord {
-            id,
-            value: Some(decode(value)?),
-        };
+        let value: TransactionLogValue = decode_numbered(value.clone(), VALUE_VERSION)?;
         Some(Self {
-            record,
-            host: (!host.is_empty()).then(|| host.to_string()),
+            id,
+            host: (!value.host.is_empty()).then(|| value.host.to_string()),
+            value: Some(decode(value)?),
         })
     }
 
     pub(super) fn tombstone(id: String) -> Self {
         Self {
-            record: TxnRecord { id, value: None },
+            id,
+            value: None,
             host: None,
         }
     }
@@ -192,6 +167,7 @@ mod tests {
             let record = TxnRecord {
                 id: "orders".to_owned(),
                 value,
+                host: None,
             };
             let (key, value) = record.encode();
             assert_eq!(TxnRecord::decode(&key, value.as_ref()), Some(record));
@@ -203,22 +179,17 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_of_kafkas_schema_skips_the_host() {
+    fn the_host_is_the_last_tagged_field() {
         let record = TxnRecord {
             id: "orders".to_owned(),
             value: Some(transaction()),
+            host: Some("/a".to_owned()),
         };
-        let hosted = HostedRecord {
-            record,
-            host: Some("/tab-1".to_owned()),
-        };
-        let (key, value) = hosted.encode();
+        let (key, value) = record.encode();
 
-        assert_eq!(HostedRecord::decode(&key, value.as_ref()), Some(hosted));
-        assert_eq!(
-            decode_numbered(value.unwrap(), VALUE_VERSION).and_then(decode),
-            Some(transaction())
-        );
+        assert_eq!(TxnRecord::decode(&key, value.as_ref()), Some(record));
+        // The tag 10000, the field's size, and a compact string.
+        assert!(value.unwrap().ends_with(&[0x90, 0x4e, 3, 3, b'/', b'a']));
     }
 
     #[test]

@@ -11,7 +11,7 @@ use tabmq_base::time::{Dated, Duration, Instant, Skew, Skewed};
 use tabmq_base::types::{ProducerEpoch, ProducerId};
 use tabmq_protocol::ErrorCode;
 
-use super::schema::{HostedRecord, TxnRecord};
+use super::schema::TxnRecord;
 use super::state::{Producer, Status, Transaction};
 use super::{MarkerOrder, ShardTurn, Shared, Timer, runtime};
 
@@ -32,42 +32,40 @@ pub struct Shard {
 
 impl runtime::Shard for Shard {
     type Shared = Shared;
-    type Record = HostedRecord;
-    type Undo = HostedRecord;
+    type Record = TxnRecord;
+    type Undo = TxnRecord;
     type Timer = Timer;
 
     fn write_timeout(shared: &Shared) -> Duration {
         shared.settings.write_timeout
     }
 
-    fn decode(key: &Bytes, value: Option<&Bytes>) -> Option<HostedRecord> {
-        HostedRecord::decode(key, value)
+    fn decode(key: &Bytes, value: Option<&Bytes>) -> Option<TxnRecord> {
+        TxnRecord::decode(key, value)
     }
 
-    fn encode(record: &HostedRecord) -> (Bytes, Option<Bytes>) {
+    fn encode(record: &TxnRecord) -> (Bytes, Option<Bytes>) {
         record.encode()
     }
 
-    fn replay(&mut self, HostedRecord { record, host }: &HostedRecord) -> HostedRecord {
+    fn replay(&mut self, record: &TxnRecord) -> TxnRecord {
         let id = &record.id;
         let value = match &record.value {
             Some(value) => self.transactions.insert(id.clone(), value.clone()),
             None => self.transactions.remove(id),
         };
-        let host = match host {
+        let host = match &record.host {
             Some(host) => self.hosts.insert(id.clone(), host.clone()),
             None => self.hosts.remove(id),
         };
-        HostedRecord {
-            record: TxnRecord {
-                id: id.clone(),
-                value,
-            },
+        TxnRecord {
+            id: id.clone(),
+            value,
             host,
         }
     }
 
-    fn undo(&mut self, undo: HostedRecord) {
+    fn undo(&mut self, undo: TxnRecord) {
         self.replay(&undo);
     }
 
@@ -86,7 +84,7 @@ impl runtime::Shard for Shard {
         }
     }
 
-    fn committed(&mut self, turn: &mut ShardTurn<'_>, HostedRecord { record, .. }: &HostedRecord) {
+    fn committed(&mut self, turn: &mut ShardTurn<'_>, record: &TxnRecord) {
         match &record.value {
             Some(txn) => self.act_on_state(turn, &record.id, txn),
             None => {
@@ -108,8 +106,8 @@ impl runtime::Shard for Shard {
 
     /// Schedules a retry of a failed write that a timeout or the last marker has caused, because no
     /// client will repeat it.
-    fn undone(&mut self, turn: &mut ShardTurn<'_>, hosted: &HostedRecord, _: ErrorCode) {
-        let TxnRecord { id, value } = &hosted.record;
+    fn undone(&mut self, turn: &mut ShardTurn<'_>, record: &TxnRecord, _: ErrorCode) {
+        let TxnRecord { id, value, .. } = record;
         let Some(failed) = value else { return };
         let timer = match failed.status {
             Status::PrepareCommit | Status::PrepareAbort => Timer::Timeout { id: id.clone() },
@@ -303,8 +301,8 @@ impl Shard {
             .transactions
             .iter()
             .filter(|(_, txn)| is_idle(txn) && is_expired(txn.updated_at));
-        let records: Vec<HostedRecord> = expired
-            .map(|(id, _)| HostedRecord::tombstone(id.clone()))
+        let records: Vec<TxnRecord> = expired
+            .map(|(id, _)| TxnRecord::tombstone(id.clone()))
             .collect();
 
         for record in records {
@@ -321,7 +319,8 @@ impl ShardTurn<'_> {
         let record = TxnRecord {
             id: id.to_owned(),
             value: Some(txn),
+            host,
         };
-        self.write(vec![HostedRecord { record, host }]);
+        self.write(vec![record]);
     }
 }

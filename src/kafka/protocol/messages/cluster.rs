@@ -206,7 +206,7 @@ message! { describe_topic_partitions_response::DescribeTopicPartitionsResponse, 
 
 message! { envelope_request::EnvelopeRequest, flexible 0+;
     EnvelopeRequest {
-        request_data: Bytes;
+        request_data: SecretBytes;
         request_principal: Option<Bytes> = empty();
         client_host_address: Bytes;
     }

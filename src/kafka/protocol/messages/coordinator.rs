@@ -219,6 +219,8 @@ message! { transaction_log_value::TransactionLogValue, flexible 1+;
         transaction_last_update_timestamp_ms: i64;
         transaction_start_timestamp_ms: i64;
         [tag 2, 1+] client_transaction_version: i16;
+        // Not in Kafka, whose tools skip it. The tag is far above Kafka's, which count from 0.
+        [tag 10_000, 1+] host: StrBytes;
     }
     PartitionsSchema {
         topic: StrBytes;

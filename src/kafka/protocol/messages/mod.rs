@@ -27,6 +27,7 @@ mod coordinator;
 mod data;
 mod groups;
 mod quorum;
+mod security;
 mod share;
 #[cfg(all(test, not(target_arch = "wasm32")))]
 mod tests;
@@ -35,8 +36,8 @@ mod transactions;
 use bytes::Bytes;
 use uuid::Uuid;
 
-use super::StrBytes;
 use super::codec::{Codec, Field, Message, Record};
+use super::{SecretBytes, StrBytes};
 
 pub use admin::*;
 pub use cluster::*;
@@ -44,6 +45,7 @@ pub use coordinator::*;
 pub use data::*;
 pub use groups::*;
 pub use quorum::*;
+pub use security::*;
 pub use share::*;
 pub use transactions::*;
 
@@ -137,7 +139,7 @@ macro_rules! message {
     };
     (@tagged $codec:ident ($field:expr) ($($default:expr)?) $($attributes:tt)*) => {};
 }
-pub(crate) use message;
+use message;
 
 macro_rules! name {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {

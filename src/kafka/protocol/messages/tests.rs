@@ -138,6 +138,25 @@ fn every_message_is_read_as_it_was_written_and_has_the_bytes_of_another_library(
 }
 
 #[test]
+fn debug_shows_no_password() {
+    let secret = || SecretBytes::from("hush");
+    let upsertion = alter_user_scram_credentials_request::ScramCredentialUpsertion::default()
+        .with_salted_password(secret());
+    let requests: [Request; 3] = [
+        SaslAuthenticateRequest::default()
+            .with_auth_bytes(secret())
+            .into(),
+        AlterUserScramCredentialsRequest::default()
+            .with_upsertions(vec![upsertion])
+            .into(),
+        EnvelopeRequest::default()
+            .with_request_data(secret())
+            .into(),
+    ];
+    assert!(!format!("{requests:?}").contains("hush"));
+}
+
+#[test]
 fn a_message_that_ends_too_early_is_refused() {
     for kind in kinds() {
         let bytes = kind.write(kind.random(1));

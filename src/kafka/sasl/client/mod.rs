@@ -25,10 +25,10 @@ use std::{fmt, mem};
 use bytes::Bytes;
 
 use tabmq_base::time::{Duration, Instant};
-use tabmq_protocol::any::{decode_response, encode_request};
-use tabmq_protocol::login::{
+use tabmq_protocol::messages::{
     SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest, SaslHandshakeResponse,
 };
+use tabmq_protocol::typed::{decode_response, encode_request};
 use tabmq_protocol::{ApiMessage, ErrorCode, StrBytes};
 
 use crate::scram::to_base64;
@@ -370,7 +370,7 @@ impl Login {
     }
 
     fn authenticate(&mut self, token: Bytes, next: State) {
-        self.request(SaslAuthenticateRequest::default().with_auth_bytes(token));
+        self.request(SaslAuthenticateRequest::default().with_auth_bytes(token.into()));
         self.state = next;
     }
 

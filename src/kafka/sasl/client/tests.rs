@@ -1,8 +1,8 @@
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use tabmq_protocol::added::Request::{SaslAuthenticate, SaslHandshake};
-use tabmq_protocol::any::{AnyFrame, AnyRequest, encode_response};
+use tabmq_protocol::typed::encode_response;
+use tabmq_protocol::{Request, SecretBytes, decode_request};
 
 use super::*;
 
@@ -61,7 +61,7 @@ fn handshake(error_code: i16, mechanisms: &[&'static str]) -> Vec<u8> {
 
 fn accepted(token: impl Into<Bytes>, session_lifetime_ms: i64) -> Vec<u8> {
     response(SaslAuthenticateResponse {
-        auth_bytes: token.into(),
+        auth_bytes: SecretBytes::from(token),
         session_lifetime_ms,
         ..Default::default()
     })
@@ -120,26 +120,26 @@ impl Connection {
     }
 
     /// Takes the login's request, which must be all that the broker has got.
-    fn request(&mut self) -> AnyRequest {
+    fn request(&mut self) -> Request {
         let bytes = Bytes::from(mem::take(&mut self.at_broker));
         assert_eq!(bytes[..4], (bytes.len() as u32 - 4).to_be_bytes());
-        let request = AnyFrame::decode(bytes.slice(4..)).unwrap();
+        let request = decode_request(bytes.slice(4..)).unwrap();
         assert_eq!(request.correlation_id, CORRELATION_ID);
         request.body
     }
 
     fn mechanism(&mut self) -> StrBytes {
-        let AnyRequest::Added(SaslHandshake(body)) = self.request() else {
+        let Request::SaslHandshake(body) = self.request() else {
             panic!("no handshake")
         };
         body.mechanism
     }
 
     fn token(&mut self) -> String {
-        let AnyRequest::Added(SaslAuthenticate(body)) = self.request() else {
+        let Request::SaslAuthenticate(body) = self.request() else {
             panic!("no token")
         };
-        String::from_utf8(body.auth_bytes.into()).unwrap()
+        String::from_utf8(body.auth_bytes.to_vec()).unwrap()
     }
 
     /// Plays the broker up to its last response. Returns the client's nonce, and the right

@@ -16,13 +16,11 @@ mod tests;
 
 use bytes::{Buf, Bytes, BytesMut};
 
-use tabmq_protocol::added::Request::{SaslAuthenticate, SaslHandshake};
-use tabmq_protocol::any::{self, AnyFrame, AnyRequest, REQUEST_BYTES_MAX};
-use tabmq_protocol::login::{SaslAuthenticateResponse, SaslHandshakeResponse};
 use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
+use tabmq_protocol::messages::{SaslAuthenticateResponse, SaslHandshakeResponse};
 use tabmq_protocol::{
-    ApiKey, ApiMessage, DecodeError, ErrorCode, Refuse, Request, StrBytes, decode_request,
-    encode_response,
+    ApiKey, DecodeError, ErrorCode, Refuse, Request, RequestFrame, Response, SECURITY_BYTES_MAX,
+    StrBytes, decode_request, encode_response,
 };
 
 use crate::Mechanism;
@@ -113,17 +111,17 @@ impl Login {
     }
 
     /// The client's next frame, if it is a SaslHandshake or a SaslAuthenticate that is due.
-    pub fn next_request(&self) -> Option<AnyFrame> {
+    pub fn next_request(&self) -> Option<RequestFrame> {
         let key = match self.state {
-            State::Start { .. } => SaslHandshakeResponse::KEY,
-            State::Exchange { is_bare: false, .. } => SaslAuthenticateResponse::KEY,
+            State::Start { .. } => ApiKey::SaslHandshake,
+            State::Exchange { is_bare: false, .. } => ApiKey::SaslAuthenticate,
             _ => return None,
         };
         let (length, rest) = self.unread.split_first_chunk()?;
         let frame = rest.get(..u32::from_be_bytes(*length) as usize)?;
         frame
-            .starts_with(&key.to_be_bytes())
-            .then(|| AnyFrame::decode(Bytes::copy_from_slice(frame)))?
+            .starts_with(&(key as i16).to_be_bytes())
+            .then(|| decode_request(Bytes::copy_from_slice(frame)))?
             .ok()
     }
 
@@ -137,7 +135,7 @@ impl Login {
             return Step::Wait(Need::Bytes);
         };
 
-        let mut step = if length > REQUEST_BYTES_MAX {
+        let mut step = if length > SECURITY_BYTES_MAX {
             refused(None, WRONG_LENGTH)
         } else if let Some(frame) = self.unread.get(4..4 + length) {
             self.handle(Bytes::copy_from_slice(frame), context)
@@ -185,8 +183,8 @@ impl Login {
                 exchange,
                 is_bare: false,
             } => {
-                let request = AnyFrame::decode(frame).ok()?;
-                let AnyRequest::Added(SaslAuthenticate(body)) = &request.body else {
+                let request = decode_request(frame).ok()?;
+                let Request::SaslAuthenticate(body) = &request.body else {
                     return out_of_turn(&request);
                 };
                 let outcome = exchange.advance(
@@ -237,8 +235,8 @@ impl Login {
             .map(Step::Send)
     }
 
-    fn handshake(&mut self, request: &AnyFrame) -> Option<Step> {
-        let AnyRequest::Added(SaslHandshake(body)) = &request.body else {
+    fn handshake(&mut self, request: &RequestFrame) -> Option<Step> {
+        let Request::SaslHandshake(body) = &request.body else {
             return None;
         };
 
@@ -260,9 +258,9 @@ impl Login {
     }
 }
 
-fn response_to(request: &AnyFrame, body: impl ApiMessage) -> Bytes {
+fn response_to(request: &RequestFrame, body: impl Into<Response>) -> Bytes {
     // Encoding fails only for a text above 32 kB, and these responses have only fixed texts.
-    any::encode_response(request.version, request.correlation_id, body).expect("it fits")
+    encode_response(request.version, request.correlation_id, body.into()).expect("it fits")
 }
 
 fn refused(frame: Option<Bytes>, reason: &'static str) -> Step {
@@ -289,14 +287,14 @@ fn step_of(
 }
 
 /// Refuses a request that came in place of a token.
-fn out_of_turn(request: &AnyFrame) -> Option<Step> {
-    if matches!(&request.body, AnyRequest::Frozen(Request::Produce(produce)) if produce.acks == 0) {
+fn out_of_turn(request: &RequestFrame) -> Option<Step> {
+    if matches!(&request.body, Request::Produce(produce) if produce.acks == 0) {
         return None;
     }
     Some(refused(
         request.refuse(
             ErrorCode::IllegalSaslState,
-            &unexpected_request_message(request.api.name),
+            &unexpected_request_message(request.key.name()),
         ),
         MALFORMED,
     ))

@@ -1,8 +1,8 @@
 //! The bytes of the responses are compared with Kafka's in tests/clients/kafka/logins.
 
-use tabmq_protocol::any::{decode_response, encode_request};
-use tabmq_protocol::login::{SaslAuthenticateRequest, SaslHandshakeRequest};
 use tabmq_protocol::messages::MetadataRequest;
+use tabmq_protocol::messages::{SaslAuthenticateRequest, SaslHandshakeRequest};
+use tabmq_protocol::typed::{decode_response, encode_request};
 
 use super::*;
 use crate::scram::{from_base64, to_base64};

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use tabmq_base::types::{BrokerId, Offset};
-use tabmq_controller::{Changes, LogRecord, MetadataImage};
+use tabmq_controller::{Changes, MetadataImage, MetadataRecord};
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::decode_records;
 use tabmq_quorum::{Snapshot, SnapshotId};
@@ -44,8 +44,10 @@ impl ImagesAgree {
         for (header, range) in batches(&snapshot.bytes).map_while(Result::ok) {
             let records = decode_records(&snapshot.bytes.slice(range)).unwrap_or_default();
             for record in records.iter().filter(|_| !header.is_control()) {
-                if let Ok(record) = LogRecord::decode(record.value.as_deref().unwrap_or_default()) {
-                    record.replay(&mut image, &mut Changes::default());
+                if let Ok(record) =
+                    MetadataRecord::decode(record.value.as_deref().unwrap_or_default())
+                {
+                    image.replay(&record, &mut Changes::default());
                 }
             }
         }
