@@ -155,7 +155,7 @@ export class Catalog {
 
   /**
    * Stores the settings, if they have changed.
-   * @param {Settings} settings
+   * @param {Settings | null} settings
    * @param {StoredCatalog['fromFiles']} fromFiles
    */
   async keep(settings, fromFiles) {

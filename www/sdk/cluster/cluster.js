@@ -19,7 +19,7 @@ import { Losses } from './losses.js'
 import { isReady, startAll, statesOf, untilFenced } from './opening.js'
 import { warnOfRefusedClients } from './refused-clients.js'
 import { checkConfigNames, rereadFiles, settle, unstoredSettingsOf, withNoExpiry } from './settings.js'
-import { checkReplicas } from './start-topics.js'
+import { checkStartTopics } from './start-topics.js'
 import { warnOfStorage } from './storage-problems.js'
 import { Workers } from './workers.js'
 
@@ -59,6 +59,9 @@ export class Cluster {
    * @type {Promise<any>}
    */
   #changing = Promise.resolve()
+
+  /** Stores the settings from before `open` again, for a start that is refused when the brokers already run. */
+  undoSettings = async () => {}
 
   /**
    * @param {{ options: any, module: WebAssembly.Module, feed: import('../events/feed.js').Feed, epoch: number | null,
@@ -114,7 +117,7 @@ export class Cluster {
     this.#config = all
     checkConfigNames(Object.keys(config).filter((name) => config[name] !== null))
     const { brokers, topics = [], clusterId } = this.#options
-    await this.#catalog.open(brokers, (count) => checkReplicas(topics, count), clusterId)
+    await this.#catalog.open(brokers, (count) => checkStartTopics(topics, count), clusterId)
     // A config that a newer version has stored can be removed, although this one does not know it.
     checkConfigNames(Object.keys(config).filter((name) => !Object.hasOwn(this.settings?.config ?? {}, name)))
     this.#losses.load()
@@ -137,6 +140,7 @@ export class Cluster {
     )
     // Not earlier: a config that the brokers refuse must not be stored.
     const leavesFiles = fromFiles && !this.#options.namesInFiles
+    this.undoSettings = this.#catalog.keep.bind(this.#catalog, this.settings, this.#catalog.fromFiles)
     if (store) await this.#catalog.keep(leavesFiles ? withNoExpiry(settings) : settings, fromFiles)
     this.#options.folder?.upgrade()
     const reason = coded('storedDeleted', 'its data was deleted while it was running')

@@ -1,5 +1,7 @@
 // The topics that a cluster has from its start.
+import { configRefusal } from '../tabmq.js'
 import { IF_MISSING, KafkaJSNonRetriableError, TabmqOptionError, checkTopicSpec, list, topicOf } from '../base/index.js'
+import { withoutOutboxRetention } from '../outbox/index.js'
 
 /** @typedef {import('../index.js').TopicSpec} TopicSpec */
 /** @typedef {import('../kafka/index.js').Admin} Admin */
@@ -44,28 +46,59 @@ function parse(text) {
 }
 
 /**
- * Refuses before a new cluster is stored, which would then have too few brokers.
+ * Refuses what can be told without the brokers, before anything is stored.
  * @param {TopicSpec[]} topics
- * @param {number} brokers
  */
-export function checkReplicas(topics, brokers) {
-  const found = topics.find(({ replicationFactor = 1 }) => replicationFactor > brokers)
-  if (found)
-    throw new TabmqOptionError('topics', `${found.topic}: has more replicas than the cluster has brokers (${brokers})`)
+export function checkStartTopics(topics, brokers = Infinity) {
+  for (const { topic, replicationFactor = 1, configEntries = [] } of topics) {
+    const refusal =
+      replicationFactor > brokers
+        ? `has more replicas than the cluster has brokers (${brokers})`
+        : configEntries.map(({ name, value }) => configRefusal(name, String(value), true)).find(Boolean)
+    if (refusal) throw new TabmqOptionError('topics', `${topic}: ${refusal}`)
+  }
 }
 
 /**
- * Creates the topics that are missing, and changes the others to match, as `ensureTopics` does.
- * @param {Tab} cluster
+ * Creates the topics that are missing, and gives the others the named configs and the partitions that they lack. It
+ * checks all topics of a request before it changes any.
+ * @param {Tab | import('../index.js').Cluster} cluster
  * @param {TopicSpec[]} topics
- * @param {AbortSignal | undefined} signal
+ * @param {AbortSignal} [signal]
  */
 export function ensureStartTopics(cluster, topics, signal) {
   return inRequests(cluster, topics, async (admin, batch) => {
-    if (await admin.createTopics({ topics: batch, signal })) return
-    const toMatch = batch.filter((spec) => !(IF_MISSING in spec))
-    if (toMatch.length > 0) await admin.ensureTopics({ topics: toMatch, signal })
+    const existing = new Map((await admin.fetchTopicMetadata()).topics.map((one) => [one.name, one.partitions]))
+    const missing = batch.filter(({ topic }) => !existing.has(topic))
+    if (missing.length > 0 && batch.length > 1)
+      await admin.createTopics({ topics: missing, validateOnly: true, signal })
+
+    const changes = batch.flatMap((spec) => {
+      const partitions = existing.get(spec.topic)
+      return partitions && !(IF_MISSING in spec) ? withoutOutboxRetention(admin, unmetOf(spec, partitions)) : []
+    })
+    for (const some of [await Promise.all(changes), missing])
+      if (some.length > 0) await admin.ensureTopics({ topics: some, signal })
   })
+}
+
+/**
+ * Leaves out the counts that a topic has reached. They are minimums, because a topic that has been grown must not lock
+ * its app out: partitions can't be removed.
+ * @param {TopicSpec} spec
+ * @param {import('../index.js').PartitionMetadata[]} partitions
+ * @returns {TopicSpec}
+ */
+function unmetOf({ numPartitions = -1, replicationFactor = -1, replicaAssignment = [], ...rest }, partitions) {
+  const isAssigned = replicaAssignment.every(({ partition, replicas }) =>
+    partitions.some((one) => one.partitionId === partition && String(one.replicas) === String(replicas)),
+  )
+  return {
+    ...rest,
+    ...(numPartitions > partitions.length && { numPartitions }),
+    ...(partitions.some(({ replicas }) => replicas.length < replicationFactor) && { replicationFactor }),
+    ...(!isAssigned && { replicaAssignment }),
+  }
 }
 
 /**
@@ -94,13 +127,13 @@ async function replaceTopic(admin, spec) {
 
 /**
  * Calls `work` with as many topics at a time as one request can create.
- * @param {Tab} cluster
+ * @param {Tab | import('../index.js').Cluster} cluster
  * @param {TopicSpec[]} topics
  * @param {(admin: Admin, batch: TopicSpec[]) => Promise<void>} work
  */
 async function inRequests(cluster, topics, work) {
   if (topics.length === 0) return
-  const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
+  const admin = /** @type {Admin} */ (cluster.kafka({ clientId: 'tabmq-topics' }).admin())
   try {
     for (const batch of splitIntoRequests(topics)) await work(admin, batch)
   } catch (error) {

@@ -2,6 +2,7 @@
 // again.
 import { ConfigResourceTypes } from '../base/index.js'
 import { KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
+import { groupFor } from './progress.js'
 
 const DEAD_LETTER_CONFIGS = [
   ...KEEP,
@@ -57,6 +58,24 @@ export class RetentionGuard {
     this.#ids.set(topic, id)
     return id
   }
+}
+
+/**
+ * Leaves out of an existing topic's spec what would let an outbox's unsent records go. `upstream` would undo it, but
+ * may run too late. An outbox's topic has `KEEP`, and offsets of the outbox's group.
+ * @param {import('../kafka/admin/admin.js').Admin} admin
+ * @param {import('../index.js').TopicSpec} spec
+ */
+export async function withoutOutboxRetention(admin, spec) {
+  const { topic, configEntries = [] } = spec
+  const others = configEntries.filter(({ name }) => !KEEP.some((kept) => kept.name === name))
+  if (others.length === configEntries.length) return spec
+
+  const own = await ownConfigs(admin, ConfigResourceTypes.TOPIC, topic)
+  const isOutbox =
+    KEEP.every(({ name, value }) => own[name] === value) &&
+    (await admin.fetchOffsets({ groupId: groupFor(topic) })).some((one) => one.topic === topic)
+  return isOutbox ? { ...spec, configEntries: others } : spec
 }
 
 /** @param {{ type?: string }} error */

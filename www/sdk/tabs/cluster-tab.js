@@ -80,7 +80,10 @@ async function open(options, signal) {
     await asking(() => ownership.open(waitForTransitions(key)), signal)
     const cluster = new ClusterTab(options.name, feed, ownership, key, options)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
-    await ensureStartTopics(cluster, options.topics, signal)
+    await ensureStartTopics(cluster, options.topics, signal).catch(async (error) => {
+      await ownership.cluster?.undoSettings()
+      throw error
+    })
     cluster.closed.throwIfAborted()
     if (signal) closeOnAbort(cluster, signal)
     if (options.storage === 'indexeddb') persistQuietly()

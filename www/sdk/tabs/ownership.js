@@ -46,6 +46,7 @@ import {
   checkBrokers,
   checkClusterId,
   checkConfigs,
+  checkStartTopics,
   isDeleted,
   meetsSettings,
   nextEpoch,
@@ -280,7 +281,10 @@ export class Ownership {
     this.closed.addEventListener('abort', unlisten)
 
     const free = await this.#presence.claimIfFree()
-    if (!free) checkConfigs(this.#options.config)
+    if (!free) {
+      checkConfigs(this.#options.config)
+      checkStartTopics(this.#options.topics)
+    }
     const hold = free ?? (takeOver && (await this.#takeLock()))
     if (hold && (await this.#becomeOwner(hold))) return
     this.closed.throwIfAborted()

@@ -51,14 +51,14 @@ test('a folder loads a file once, and refuses one that it can neither load nor r
 test('--topic applies to a loaded topic, or the start fails before it writes anything', async (t) => {
   const dataDir = scratch(t)
   const file = join(scratch(t), 'orders.zip')
-  writeFileSync(file, await (await open(t, { ...ONE, topics: ['orders:2'] })).snapshot())
+  writeFileSync(file, await (await open(t, { ...ONE, topics: ['orders:2', 'grown:2'] })).snapshot())
   const flags = ['--port', '0', '--control-port', '0', '--data-dir', dataDir, '--load', file]
 
-  for (const more of [['orders:1'], ['orders:2:2', '--brokers', '2']])
-    assert.match(await refusalOf(t, 2, ...flags, '--topic', ...more), /--topic: --load brings orders:2:1/)
+  const moreReplicas = ['--topic', 'orders:2:2', '--brokers', '2']
+  assert.match(await refusalOf(t, 2, ...flags, ...moreReplicas), /--topic: --load brings orders:2:1/)
   assert.deepEqual(readdirSync(dataDir), [])
 
-  const { child, printed } = tabmq(t, ...flags, '--topic', 'orders:3:compact')
+  const { child, printed } = tabmq(t, ...flags, '--topic', 'orders:3:compact', '--topic', 'grown:1')
   await until('the command is ready', () => /^ready$/m.test(printed.out) || assert.equal(child.exitCode, null))
   const [broker, control] = ['broker 1', 'control port'].map((name) =>
     String(RegExp(`${name} is at (\\S+)`).exec(printed.out)?.[1]),

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { test } from 'node:test'
 import { open, sendTo, until } from '../../../support/node.mjs'
-import { configsOf, entriesOf } from '../../options/tools.mjs'
-import { scratch } from './folder-tools.mjs'
+import { configsOf, entriesOf } from '../../../support/options.mjs'
+import { scratch } from '../../../support/folders.mjs'
 
 /** Returns a function that starts the folder's cluster with some topics, calls `work`, and closes it. */
 function starter(t, brokers = 1, dataDir = scratch(t)) {
@@ -41,13 +41,72 @@ test('an auto-created topic gets the configs and partitions that a later start n
   await assert.rejects(start(invalid), { option: 'topics', message: /retention\.ms/ })
 })
 
-test('a start fails for a layout that a topic cannot get, and changes none of its configs', async (t) => {
+test('a topic that has been grown keeps its partitions and replicas, and gets the configs', async (t) => {
   const start = starter(t, 2)
-  await start(['items:3:1'])
-  const fewer = /has 3 partitions, not 1.*ask for 3, leave the count out/
-  await assert.rejects(start(['items:1:compact']), { option: 'topics', message: fewer })
-  await assert.rejects(start(['items:3:2:compact']), { option: 'topics', message: /alterPartitionReassignments/ })
-  assert.equal((await start(['items'], (admin) => configsOf(admin, 'items')))['cleanup.policy'], 'delete')
+  await start(['items:1:2'], (admin) => admin.createPartitions({ topicPartitions: [{ topic: 'items', count: 3 }] }))
+  await start(['items:1:1:compact'], async (admin) => {
+    assert.deepEqual(
+      (await replicasOf(admin)).map(({ length }) => length),
+      [2, 2, 2],
+    )
+    assert.equal((await configsOf(admin, 'items'))['cleanup.policy'], 'compact')
+  })
+})
+
+test('a start that is refused over a topic changes no topic and no setting', async (t) => {
+  const dataDir = scratch(t)
+  const start = starter(t, 2, dataDir)
+  const settings = await start(['items:3:1', 'a.b'], (_, cluster) => cluster.settings)
+
+  for (const [last, message] of /** @type {const} */ ([
+    ['a.b:1:2', /alterPartitionReassignments/],
+    ['a_b', /collides/],
+    [{ topic: 'a.b', configEntries: entriesOf({ 'retention.ms': 'soon' }) }, /retention\.ms/],
+  ])) {
+    const options = { dataDir, config: { 'log.retention.hours': 1 }, topics: ['new', 'items:4:compact', last] }
+    await assert.rejects(open(t, { brokers: 2, ...options }), { option: 'topics', message })
+  }
+
+  await start([], async (admin, cluster) => {
+    assert.deepEqual((await admin.listTopics()).sort(), ['a.b', 'items'])
+    assert.equal((await replicasOf(admin)).length, 3)
+    assert.equal((await configsOf(admin, 'items'))['cleanup.policy'], 'delete')
+    assert.deepEqual(cluster.settings, settings)
+  })
+})
+
+test("a start does not let an outbox's unsent records expire", async (t) => {
+  const dataDir = scratch(t)
+  const config = { 'group.initial.rebalance.delay.ms': 0, 'log.retention.check.interval.ms': 50 }
+  const keeping = entriesOf({ 'cleanup.policy': 'delete', 'retention.ms': -1, 'retention.bytes': -1 })
+  const expiring = entriesOf({ 'cleanup.policy': 'compact,delete', 'retention.ms': 1, 'max.message.bytes': 5000 })
+  const topics = (/** @type {typeof keeping} */ other) => [
+    { topic: 'items', configEntries: expiring },
+    { topic: 'other', configEntries: other },
+  ]
+  const first = await open(t, { brokers: 1, dataDir, config, topics: topics(keeping) })
+  await (await first.upstream({ topic: 'items', send: () => true })).stop()
+  for (const topic of ['items', 'other'])
+    await first
+      .kafka()
+      .producer()
+      .send({ topic, messages: [{ key: 'ann', value: 'apples', timestamp: Date.now() - 60_000 }] })
+  await first.close()
+
+  const cluster = await open(t, { brokers: 1, dataDir, config, topics: topics(expiring) })
+
+  const admin = cluster.kafka().admin()
+  const configs = await configsOf(admin, 'items')
+  assert.deepEqual(configs, {
+    ...configs,
+    'cleanup.policy': 'delete',
+    'retention.ms': '-1',
+    'max.message.bytes': '5000',
+  })
+  await until('the other topic has expired', async () => (await admin.fetchTopicOffsets('other'))[0].low === '1')
+  const sent = []
+  await cluster.upstream({ topic: 'items', send: ([{ value }]) => sent.push(String(value)) > 0 })
+  await until('the record is sent', () => sent.includes('apples'))
 })
 
 test('a partition that is being moved counts with its new replicas', async (t) => {

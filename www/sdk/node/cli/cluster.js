@@ -10,6 +10,7 @@ import {
   kafkaSeriesOf,
   placeAt,
 } from '../../base/index.js'
+import { ensureStartTopics } from '../../cluster/index.js'
 import { controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
 import { serveUi } from '../ui.js'
@@ -18,9 +19,9 @@ import { endWhenAsked, holdWarnings, interruptWithStdin, printWarnings } from '.
 import { CLUSTER, FOR_BROKERS } from './flags.js'
 import { helpOf } from './help.js'
 import { readPlan } from './config-files.js'
-import { checkListenerConfigs, warnOfConflicts, warnOfSpareAddresses } from './conflicts.js'
+import { checkListenerConfigs, checkLogFolders, warnOfConflicts, warnOfSpareAddresses } from './conflicts.js'
 import { JournalCommand } from './journal.js'
-import { checkLayouts, loadOnce } from './load.js'
+import { checkReplicas, loadOnce } from './load.js'
 import { checkProtection } from './protection.js'
 import { ALTERNATIVES, prepareVolumeFolder } from '../config/volume-folder.js'
 import {
@@ -32,15 +33,7 @@ import {
   withoutRunningServices,
 } from './queue-services.js'
 import { hasJournal, isJmsSeparate, readDefinitions, startQueues } from './queues.js'
-import {
-  alterTopics,
-  configFlagsOf,
-  listenersOf,
-  securityOf,
-  topicsOf,
-  warnOfFewBrokers,
-  warnOfKeptSettings,
-} from './settings.js'
+import { configFlagsOf, listenersOf, securityOf, topicsOf, warnOfFewBrokers, warnOfKeptSettings } from './settings.js'
 import { kafkaHint, printQueueUrls, queueHint, securityHint } from './hints.js'
 import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summary.js'
 import { chooseKafkaVersion, chooseRabbitmqVersion } from './versions.js'
@@ -88,6 +81,7 @@ if (listeners) checkListenerConfigs(configFlags)
 const wholePlan = readPlan(values, configFlags)
 const volumeFolder = wholePlan?.volumeFolder
 const dataDir = values['data-dir'] ?? volumeFolder
+if (dataDir === undefined && profile !== 'test') checkLogFolders(configFlags)
 const binding = { freePorts: port !== undefined && number(port) === 0, host }
 /**
  * @param {import('../config/plan.js').Plan | undefined} plan
@@ -240,7 +234,7 @@ async function runCluster() {
   })
   const brokerCount = brokers === undefined ? plan?.count : number(brokers)
   const flagTopics = topicsOf([], values.topic)
-  if (snapshot) checkLayouts(snapshot, flagTopics, { brokers: brokerCount ?? 1, folder: dataDir })
+  if (snapshot) checkReplicas(snapshot, flagTopics, { brokers: brokerCount ?? 1, folder: dataDir })
   if (volumeFolder) prepareVolumeFolder(volumeFolder)
 
   const fileConfigs =
@@ -259,14 +253,14 @@ async function runCluster() {
     dataDir,
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
-  if (dataDir && plan) await alterTopics(cluster, plan.alteredTopics)
+  if (dataDir && plan) await ensureStartTopics(cluster, plan.alteredTopics)
   warnOfKeptSettings(cluster, configs, profile, Boolean(plan?.brokers.length))
   warnOfFewBrokers(cluster)
   const topics = topicsOf(plan?.topics, values.topic)
 
   const loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir }))
   // The snapshot replaces the empty topics of the start.
-  const afterLoad = () => alterTopics(cluster, [...(plan?.alteredTopics ?? []), ...flagTopics])
+  const afterLoad = () => ensureStartTopics(cluster, [...(plan?.alteredTopics ?? []), ...flagTopics])
   if (loaded) await afterLoad()
 
   /** @type {import('../../amqp/messages.js').Link} */

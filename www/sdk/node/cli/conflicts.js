@@ -1,5 +1,6 @@
 // The flags of `npx tabmq` that lose their effect when combined with others.
 import { FOR_LISTENERS, configNamed } from '../config/config-names.js'
+import { logFoldersOf } from '../config/services/data-volumes.js'
 import { printable, refuse } from './arguments.js'
 
 /** @param {string} sentence */
@@ -15,6 +16,15 @@ export function checkListenerConfigs(configs) {
   )
   if (secured)
     refuse(`--listener: has its own protocol, so it can't be used with SASL or SSL in --config ${secured[0]}`, 2)
+}
+
+/**
+ * Refuses a `--config` that asks for data on disk, for a cluster that would be in memory.
+ * @param {[name: string, value: string | null][]} configs
+ */
+export function checkLogFolders(configs) {
+  if (logFoldersOf(configs.flatMap(([name, value]) => (value === null ? [] : [[name, value]]))).length > 0)
+    refuse('--config: log.dirs would keep no data. Name a folder with --data-dir, or add --profile test', 2)
 }
 
 /**

@@ -19,21 +19,21 @@ import { printable, refuse } from './arguments.js'
 const FILE_BYTES_MAX = 32 << 20
 
 /**
- * Refuses a `--topic` whose layout the snapshot's topic can't get. It runs before the cluster is opened.
+ * Refuses a `--topic` with more replicas than the snapshot's topic has. It runs before the cluster is opened.
  * @param {Snapshot} snapshot
  * @param {import('../../index.js').TopicSpec[]} specs
  * @param {{ brokers: number, folder?: string }} start `brokers`: those of a new cluster
  */
-export function checkLayouts(snapshot, specs, { brokers, folder }) {
+export function checkReplicas(snapshot, specs, { brokers, folder }) {
   const brokerCount = Object(folder && storedIn(folder)?.catalog).brokers?.length ?? brokers
-  for (const { topic, numPartitions, replicationFactor } of specs) {
+  for (const { topic, replicationFactor = 1 } of specs) {
     const saved = snapshot.topics.find((one) => one.topic === topic)
     if (!saved) continue
     const partitions = saved.partitions.length
     const replicas = Math.min(saved.replicationFactor, brokerCount)
-    if ((numPartitions ?? partitions) < partitions || (replicationFactor ?? replicas) !== replicas)
+    if (replicationFactor > replicas)
       refuse(
-        `--topic: --load brings ${printable(`${topic}:${partitions}:${replicas}`)}, which can't get fewer partitions or other replicas. Name those numbers, or only the topic`,
+        `--topic: --load brings ${printable(`${topic}:${partitions}:${replicas}`)}, which can't get more replicas. Leave their number out`,
         2,
       )
   }

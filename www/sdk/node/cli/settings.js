@@ -97,17 +97,6 @@ export const topicsOf = (fileTopics = [], flags = []) => [
 ]
 
 /**
- * Gives topics that exist the named configs and partitions.
- * @param {import('../../index.js').Cluster} cluster
- * @param {TopicSpec[]} topics
- */
-export async function alterTopics(cluster, topics) {
-  if (topics.length === 0) return
-  const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
-  await admin.ensureTopics({ topics }).finally(() => admin.disconnect())
-}
-
-/**
  * Warns if a replication factor exceeds the number of brokers. It is no error, because Kafka too would start, and then
  * fail its clients.
  * @param {import('../../index.js').Cluster} cluster
