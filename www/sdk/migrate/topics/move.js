@@ -24,9 +24,9 @@ import {
 const DENIED = ['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED']
 const MIN_ISR = 'min.insync.replicas'
 const MESSAGE_BYTES = 'max.message.bytes'
-/** The usual advice, to delete the topic, would make the target's own records unreadable. */
 /** Kafka's default of `retention.ms`. */
 const WEEK_MS = 7 * DAY_MS
+/** The usual advice, to delete the topic, would make the target's own records unreadable. */
 const OTHER_SCHEMAS =
   "the target has a schema registry's records that are not known to be from this source, so the ids could collide. " +
   "Import the schemas with their ids through that registry's API, and select the other topics with --topic. " +
