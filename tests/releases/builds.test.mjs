@@ -8,7 +8,7 @@ import { Peer } from '../support/amqp1/peer.mjs'
 import { showMessage } from '../support/amqp1/values.mjs'
 import { checkDataOfVersion3, fillAsVersion3, withChannel } from '../support/versions.mjs'
 import { scratch } from '../support/folders.mjs'
-import { fromRoot, openChromium, until } from '../support/browser.mjs'
+import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { defer } from '../support/defer.mjs'
 import { open } from '../support/node.mjs'
 import { says } from '../support/page.mjs'
@@ -139,6 +139,21 @@ test('this build and the last release refuse to join a cluster of the other in N
     defer(t, () => cluster.close())
     await assert.rejects(page.joinCluster(await cluster.ui()), /tabmq than the command: reload the page/)
   }
+})
+
+test('the devtools and the queues refuse a cluster of the last release', async (t) => {
+  const site = await startSite(t, { '/released/': buildOf(LAST) })
+  const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
+  const messages = await page.evaluate(async () => {
+    const [{ createCluster }, { mountDevtools }, { openQueues }] = await Promise.all(
+      ['/released/sdk/index.js', '/sdk/devtools.js', '/sdk/amqp.js'].map((path) => import(path)),
+    )
+    const cluster = await createCluster({ brokers: 1, storage: 'memory' })
+    const results = await Promise.allSettled([mountDevtools, openQueues].map(async (call) => call(cluster)))
+    return results.map((result) => ('reason' in result ? result.reason.message : 'accepted'))
+  })
+  assert.match(messages[0], /devtools\.js has another version of tabmq/)
+  assert.match(messages[1], /amqp\.js has another version of tabmq/)
 })
 
 test('0.5.0 refuses a message that AMQP 1.0 has modified, and leaves it as it is', async (t) => {

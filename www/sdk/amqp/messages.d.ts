@@ -254,4 +254,4 @@ export type FromWorker =
   | { type: 'ping' }
   | { type: 'warning'; text: string }
   /** The last message. All connections of clients are closed. */
-  | ({ type: 'ended'; memoryBytes: number } & ServerExit)
+  | ({ type: 'ended'; memoryBytes?: number } & ServerExit)

@@ -47,7 +47,7 @@ export class ServerWorker {
   #isEnded = false
   #isAbandoned = false
   #hasSuccessor = false
-  /** The size of the wasm's memory when the server ended. */
+  /** The size of the wasm's memory when the server ended. A worker that failed to start does not report it. */
   #memoryBytes = Infinity
   /** @type {import('../cluster/faults.js').Faults | null | undefined} */
   #faults
@@ -169,7 +169,7 @@ export class ServerWorker {
       case 'paused':
         return this.#pauseCallbacks.shift()?.()
       case 'ended':
-        this.#memoryBytes = message.memoryBytes
+        this.#memoryBytes = message.memoryBytes ?? Infinity
         return this.#finish(message)
     }
   }

@@ -11,7 +11,7 @@ export const PACKAGE_VERSION = '0.9.0'
 export const DATABASE_VERSION = 9
 
 /** Why a tab can't join the owner. */
-export const OTHER_VERSION = coded(
+export const OTHER_VERSION = /* @__PURE__ */ coded(
   'otherVersion',
   'that tab has another version of tabmq: reload this tab, or else reload the other tab',
 )
