@@ -191,6 +191,17 @@ impl Permission {
         Ok(Self([compile(configure)?, compile(write)?, compile(read)?]))
     }
 
+    /// Compiles the expressions of a stored permission. An invalid one gives its right on no name.
+    pub(crate) fn stored(configure: &str, write: &str, read: &str) -> Self {
+        Self([configure, write, read].map(Pattern::stored))
+    }
+
+    /// What is wrong with the expressions of a stored permission.
+    pub(crate) fn pattern_errors(&self) -> impl Iterator<Item = (Access, String)> {
+        let rights = [Access::Configure, Access::Write, Access::Read].into_iter();
+        rights.filter_map(|access| Some((access, self.0[access as usize].error()?)))
+    }
+
     /// The expression for one right.
     pub fn pattern(&self, access: Access) -> &str {
         self.0[access as usize].as_str()
@@ -211,9 +222,13 @@ impl Permission {
 }
 
 impl Access {
+    pub(crate) fn as_str(self) -> &'static str {
+        ["configure", "write", "read"][self as usize]
+    }
+
     /// The refusal of this right. `what`: `queue` or `exchange`.
     pub fn refused(self, what: &str, name: &str, vhost: &str, user: &str) -> Error {
-        let right = ["configure", "write", "read"][self as usize];
+        let right = self.as_str();
         let name = if name.is_empty() { "amq.default" } else { name };
         ErrorKind::AccessRefused.because(format!(
             "{right} access to {what} '{name}' in vhost '{vhost}' refused for user '{user}'"

@@ -60,6 +60,10 @@ const APPLY_TO: [&str; 6] = [
     "streams",
 ];
 
+fn refuse(why: String) -> Error {
+    ErrorKind::PreconditionFailed.because(format!("Validation failed\n\n{why}\n"))
+}
+
 impl Policy {
     /// Checks a policy.
     pub fn new(
@@ -68,9 +72,17 @@ impl Policy {
         priority: i64,
         definition: Table,
     ) -> Result<Self, Error> {
-        let refuse = |why: String| {
-            ErrorKind::PreconditionFailed.because(format!("Validation failed\n\n{why}\n"))
-        };
+        let policy = Self::stored(pattern, apply_to, priority, definition)?;
+        policy.pattern_error().map(refuse).map_or(Ok(policy), Err)
+    }
+
+    /// Like `new`, for a stored policy. With an invalid pattern, it applies to nothing.
+    pub(crate) fn stored(
+        pattern: &str,
+        apply_to: &str,
+        priority: i64,
+        definition: Table,
+    ) -> Result<Self, Error> {
         if !APPLY_TO.contains(&apply_to) {
             return Err(refuse(format!(
                 "apply-to '{apply_to}' unrecognised; should be one of: {}",
@@ -91,7 +103,7 @@ impl Policy {
             }
         }
         Ok(Self {
-            pattern: Pattern::new(pattern).map_err(refuse)?,
+            pattern: Pattern::stored(pattern),
             apply_to: apply_to.into(),
             priority,
             definition,
@@ -104,6 +116,11 @@ impl Policy {
         self.pattern.as_str()
     }
 
+    /// What is wrong with the pattern of a stored policy.
+    pub(crate) fn pattern_error(&self) -> Option<String> {
+        self.pattern.error()
+    }
+
     /// True if the pattern is found in this name.
     pub(crate) fn fits(&self, name: &str) -> bool {
         self.pattern.matches(name)
@@ -111,7 +128,7 @@ impl Policy {
 
     /// Refuses a pattern that would hold the server up while it is matched with these names.
     pub fn check_cost<'a>(&self, names: impl Iterator<Item = &'a str>) -> Result<(), Error> {
-        if self.pattern.is_linear() || self.pattern.matches_each(&Vec::from_iter(names)).is_some() {
+        if self.pattern.matches_each(&Vec::from_iter(names)).is_some() {
             return Ok(());
         }
         Err(ErrorKind::PreconditionFailed.because(format!(

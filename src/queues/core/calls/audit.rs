@@ -13,7 +13,7 @@ use crate::jms::SELECTOR;
 use crate::settings::{Overflow, QueueType, Resource, chosen_text};
 use crate::stream_filter::{FILTER, MATCH_UNFILTERED};
 use crate::vhost::Exchange;
-use crate::{ConsumerSpec, Policy, QueueSettings, Queues, Table, Value};
+use crate::{ConsumerSpec, Permission, Policy, QueueSettings, Queues, Table, Value};
 
 fn named_entries(table: &Table) -> impl Iterator<Item = (Cow<'_, str>, &Value)> {
     table
@@ -48,6 +48,8 @@ fn as_given<'a>(argument: &'a str, arguments: &Table) -> &'a str {
         argument.trim_start_matches("x-")
     }
 }
+
+const INVALID_PATTERNS: &str = "invalid patterns";
 
 impl Queues {
     /// All warnings so far, oldest first: settings without effect, and dead letters that are stuck.
@@ -154,6 +156,13 @@ impl Queues {
             name,
             vhost,
         };
+        if let Some(why) = policy.pattern_error() {
+            let text = format_args!(
+                "{owner} applies to nothing until you replace its pattern: {why:.500}"
+            );
+            self.warnings.add(INVALID_PATTERNS, owner.to_string(), text);
+        }
+
         let apply_to = &policy.apply_to;
         for (key, value) in named_entries(&policy.definition) {
             let place = if key == "alternate-exchange" {
@@ -171,6 +180,23 @@ impl Queues {
                 self.warnings
                     .add("misplaced policy keys", key.to_string(), text);
             }
+        }
+    }
+
+    /// Warns of the invalid patterns of a stored permission.
+    pub(super) fn audit_permission(&mut self, vhost: &str, user: &str, permission: &Permission) {
+        let owner = Resource {
+            what: "user",
+            name: user,
+            vhost,
+        };
+        for (access, why) in permission.pattern_errors() {
+            let right = access.as_str();
+            let text = format_args!(
+                "{owner} has no {right} access until you replace its pattern: {why:.500}"
+            );
+            self.warnings
+                .add(INVALID_PATTERNS, format!("{owner} {right}"), text);
         }
     }
 

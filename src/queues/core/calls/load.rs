@@ -171,6 +171,7 @@ impl Queues {
                 user,
                 permission,
             } => {
+                self.audit_permission(&vhost, &user, &permission);
                 let Some(vhost) = self
                     .vhosts
                     .get_mut(&vhost)

@@ -123,10 +123,6 @@ impl Queues {
     ) -> Result<bool, Error> {
         self.vhost_mut(vhost)?;
         self.users.get(user).ok_or_else(|| missing("user", user))?;
-        let rights = [Access::Configure, Access::Write, Access::Read];
-        rights
-            .into_iter()
-            .try_for_each(|access| check_pattern(permission.pattern(access)))?;
 
         let patterns =
             [Access::Configure, Access::Write, Access::Read].map(|it| permission.pattern(it));
@@ -204,7 +200,6 @@ impl Queues {
                 "vhost '{vhost}' has {POLICIES_MAX} policies, which is the limit"
             ));
         }
-        check_pattern(policy.pattern())?;
         if policies
             .get(name)
             .is_none_or(|old| old.pattern() != policy.pattern())
@@ -334,17 +329,6 @@ impl Queues {
             .values_mut()
             .for_each(|session| session.permitted = None);
     }
-}
-
-/// Refuses PCRE's recursion `(?R)`, which regex-lite would read as a flag. The check is not part of
-/// compiling a pattern, so that a pattern that is stored already still loads.
-fn check_pattern(text: &str) -> Result<(), Error> {
-    if text.contains("(?R)") {
-        return refuse(format!(
-            "invalid regular expression '{text}': recursion is not supported"
-        ));
-    }
-    Ok(())
 }
 
 fn missing(what: &str, name: &str) -> Error {

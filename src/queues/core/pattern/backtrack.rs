@@ -1,13 +1,18 @@
-//! A backtracking matcher that counts every step. fancy-regex counts only its backtracks, so its
-//! limit does not bound the time.
+//! A backtracking matcher whose time is bounded. It notes each place that it visits, which is an
+//! instruction and a byte offset in the name. The first visit of a place is free, and most
+//! expressions need no second one. Each further visit is a step, and a search has a limit of steps.
+
+use std::ops::Range;
 
 use super::syntax::{self, Anchor, Class, Node};
 
 /// The most steps of one search, whatever the sizes of the name and the expression.
 const STEPS_MAX: usize = 250_000;
-/// The most bytes of an expression, and the most parts that it has when its counted repetitions are
-/// written out.
-const SIZE_MAX: usize = 20_000;
+/// The most bytes of an expression, and the most parts and instructions that it has when its
+/// counted repetitions are written out.
+const SIZE_MAX: usize = 65_536;
+/// The most words in the table of visits. Any expression fits with a name of 255 bytes.
+const VISITS_MAX: usize = 8 * SIZE_MAX;
 const UNSET: usize = usize::MAX;
 
 /// One instruction of a compiled expression.
@@ -15,7 +20,7 @@ const UNSET: usize = usize::MAX;
 enum Instruction {
     Class(usize),
     Anchor(Anchor),
-    /// Goes on at the first place, and after a failure at the second.
+    /// Goes on at the first instruction, and after a failure at the second.
     Split(usize, usize),
     Jump(usize),
     /// Writes the position into a slot.
@@ -53,6 +58,8 @@ pub(super) struct Program {
     slots: usize,
     size: usize,
     has_references: bool,
+    /// True if it can match only at the start of a name.
+    is_anchored: bool,
 }
 
 /// A search has reached its step limit.
@@ -66,32 +73,38 @@ impl Program {
         let (node, groups) = syntax::parse(text)?;
         let mut program = Self {
             slots: 3 * groups,
+            has_references: groups > 0,
+            is_anchored: is_anchored(&node),
             ..Self::default()
         };
         program.compile(&node)?;
-        program.push(Instruction::Match);
+        program.finish();
         Ok(program)
     }
 
     /// True if the expression is found in this name. It adds the steps that it takes to `steps`.
     pub fn search(&self, name: &str, steps: &mut usize) -> Result<bool, StepLimitReached> {
-        let text = Vec::from_iter(name.chars());
-        let places = if self.has_references {
-            0
-        } else {
-            self.instructions.len() * (text.len() + 1)
-        };
+        let row_words = name.len() / 64 + 1;
+        let words = self.instructions.len().saturating_mul(row_words);
+        if words > VISITS_MAX {
+            return Err(StepLimitReached);
+        }
+
         let mut search = Search {
             program: self,
-            text: &text,
+            text: name,
             slots: vec![UNSET; self.slots],
             stack: Vec::new(),
-            tried: vec![0; places.div_ceil(64)],
-            depth: 0,
+            visits: vec![Visits::default(); words],
+            row_words,
             steps: 0,
-            limit: self.limit(text.len()),
+            limit: self.limit(name.len()),
         };
-        let found = (0..=text.len()).find_map(|start| search.run(0, start, None).transpose());
+
+        let last_start = if self.is_anchored { 0 } else { name.len() };
+        let found = (0..=last_start)
+            .filter(|start| name.is_char_boundary(*start))
+            .find_map(|start| search.run(0, start, Goal::Any).transpose());
         *steps += search.steps;
         Ok(found.transpose()?.is_some())
     }
@@ -103,24 +116,43 @@ impl Program {
         (length + 32).saturating_mul(each).min(STEPS_MAX)
     }
 
-    /// Returns the instruction's place.
+    /// Adds the `Match`. A search only asks whether there is a match, so it skips what is optional
+    /// at the end, such as the `.*` of `^orders.*`.
+    fn finish(&mut self) {
+        let last = self.push(Instruction::Match);
+        for index in (0..last).rev() {
+            let ends = |to: usize| {
+                to == last || matches!(self.instructions[to], Instruction::Jump(to) if to == last)
+            };
+            let can_end = match self.instructions[index] {
+                Instruction::Jump(to) => ends(to),
+                Instruction::Split(first, second) => ends(first) || ends(second),
+                _ => false,
+            };
+            if can_end {
+                self.instructions[index] = Instruction::Jump(last);
+            }
+        }
+    }
+
+    /// Returns the instruction's index.
     fn push(&mut self, instruction: Instruction) -> usize {
         self.instructions.push(instruction);
         self.instructions.len() - 1
     }
 
-    /// Holds a place for an instruction whose target is not known yet.
+    /// Makes room for an instruction whose target is not known yet.
     fn reserve(&mut self) -> usize {
         self.push(Instruction::Match)
     }
 
     fn compile(&mut self, node: &Node) -> Result<(), &'static str> {
         self.size += if let Node::Class(class) = node {
-            1 + class.ranges.len() / 8
+            class.cost()
         } else {
             1
         };
-        if self.size > SIZE_MAX {
+        if self.size.max(self.instructions.len()) > SIZE_MAX {
             return Err("the expression is too large");
         }
         match node {
@@ -133,7 +165,6 @@ impl Program {
                 group,
                 ignores_case,
             } => {
-                self.has_references = true;
                 self.push(Instruction::Reference {
                     group,
                     ignores_case,
@@ -157,6 +188,7 @@ impl Program {
                     self.instructions[jump] = Instruction::Jump(self.instructions.len());
                 }
             }
+            Node::Capture(_, node) if !self.has_references => self.compile(node)?,
             Node::Capture(group, node) => {
                 self.push(Instruction::Save(3 * group + 2));
                 self.compile(node)?;
@@ -229,6 +261,16 @@ impl Program {
     }
 }
 
+fn is_anchored(node: &Node) -> bool {
+    match node {
+        Node::Anchor(Anchor::Start) => true,
+        Node::Sequence(nodes) => nodes.first().is_some_and(is_anchored),
+        Node::Choice(nodes) => nodes.iter().all(is_anchored),
+        Node::Capture(_, node) => is_anchored(node),
+        _ => false,
+    }
+}
+
 /// The least and the most characters that a node matches.
 fn widths(node: &Node) -> (usize, usize) {
     match node {
@@ -259,52 +301,115 @@ enum Undo {
     Slot { slot: usize, old: usize },
 }
 
+/// Which of its matches a run looks for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Goal {
+    Any,
+    /// The one that PCRE prefers, for an atomic group.
+    First,
+    /// One that ends at this position, for a lookbehind.
+    EndAt(usize),
+}
+
+/// The visits of one instruction, with a bit for each of 64 positions.
+#[derive(Clone, Copy, Default)]
+struct Visits {
+    ever: u64,
+    /// The visits after which another one can find nothing new.
+    tried: u64,
+}
+
 /// The state of one run of a program on a text.
 struct Search<'a> {
     program: &'a Program,
-    text: &'a [char],
+    text: &'a str,
     slots: Vec<usize>,
     stack: Vec<Undo>,
-    /// A bit for each instruction and position. Empty with back references, for which it matters
-    /// how a place was reached.
-    tried: Vec<u64>,
-    /// The lookarounds and atomic groups that are running.
-    depth: usize,
+    /// A row of `row_words` for each instruction.
+    visits: Vec<Visits>,
+    row_words: usize,
     steps: usize,
     limit: usize,
 }
 
 impl Search<'_> {
-    /// Runs from an instruction to its `Match`, and returns the position there, which must be `end`
-    /// if that is given. The branches that it leaves untried are dropped.
+    /// Runs from an instruction to its `Match`, and returns the position there. The branches that
+    /// it leaves untried are dropped.
     fn run(
         &mut self,
         mut next: usize,
         mut at: usize,
-        end: Option<usize>,
+        goal: Goal,
     ) -> Result<Option<usize>, StepLimitReached> {
+        // With back references, and for the first match, it matters how a place was reached.
+        let skips_tried = !self.program.has_references && goal != Goal::First;
         let base = self.stack.len();
         loop {
-            self.steps += 1;
-            if self.steps > self.limit {
-                return Err(StepLimitReached);
-            }
-            if matches!(self.program.instructions[next], Instruction::Match)
-                && end.is_none_or(|end| end == at)
-            {
-                let left = self.stack.split_off(base);
-                self.stack.extend(
-                    left.into_iter()
-                        .filter(|undo| matches!(undo, Undo::Slot { .. })),
-                );
-                self.steps += self.stack.len() - base;
+            let state = if !self.visit(next, at, skips_tried)? {
+                None
+            } else if !matches!(self.program.instructions[next], Instruction::Match) {
+                self.step(next, at)?
+            } else if matches!(goal, Goal::EndAt(end) if end != at) {
+                None
+            } else {
+                self.drop_branches(base);
                 return Ok(Some(at));
-            }
-            let Some(state) = self.step(next, at)?.or_else(|| self.backtrack(base)) else {
+            };
+
+            let Some(state) = state.or_else(|| self.backtrack(base)) else {
                 return Ok(None);
             };
             (next, at) = state;
         }
+    }
+
+    /// Notes the visit of a place, and counts a repeated one. False if the place is skipped.
+    fn visit(
+        &mut self,
+        instruction: usize,
+        at: usize,
+        skips_tried: bool,
+    ) -> Result<bool, StepLimitReached> {
+        let visits = &mut self.visits[instruction * self.row_words + at / 64];
+        let bit = 1 << (at % 64);
+        if skips_tried && visits.tried & bit != 0 {
+            return Ok(false);
+        }
+
+        if visits.ever & bit != 0 {
+            self.steps += match self.program.instructions[instruction] {
+                Instruction::Class(class) => self.program.classes[class].cost(),
+                _ => 1,
+            };
+        }
+        visits.ever |= bit;
+        visits.tried |= bit;
+
+        if self.steps > self.limit {
+            return Err(StepLimitReached);
+        }
+        Ok(true)
+    }
+
+    /// Lets the next run of a lookaround try these instructions again.
+    fn forget(&mut self, instructions: Range<usize>) {
+        let rows = &mut self.visits
+            [instructions.start * self.row_words..instructions.end * self.row_words];
+        rows.iter_mut().for_each(|visits| visits.tried = 0);
+        self.steps += rows.len() / 8;
+    }
+
+    /// Drops the branches above `base`. Groups stay set until a failure returns to below it.
+    fn drop_branches(&mut self, base: usize) {
+        if !self.program.has_references {
+            return self.stack.truncate(base);
+        }
+        let left = self.stack.split_off(base);
+        self.stack.extend(
+            left.into_iter()
+                .filter(|undo| matches!(undo, Undo::Slot { .. })),
+        );
+        self.steps += self.stack.len() - base;
     }
 
     /// The next instruction and position, or `None` for a failure.
@@ -318,13 +423,13 @@ impl Search<'_> {
         Ok(match self.program.instructions[current] {
             Instruction::Class(class) => {
                 let class = &self.program.classes[class];
-                self.steps += class.ranges.len() / 8;
-                text.get(at)
-                    .filter(|it| has(class, **it))
-                    .map(|_| (next, at + 1))
+                text[at..]
+                    .chars()
+                    .next()
+                    .filter(|it| has(class, *it))
+                    .map(|it| (next, at + it.len_utf8()))
             }
             Instruction::Anchor(anchor) => holds(anchor, text, at).then_some((next, at)),
-            Instruction::Split(..) if self.was_tried(current, at) => None,
             Instruction::Split(first, second) => {
                 self.stack.push(Undo::Branch { next: second, at });
                 Some((first, at))
@@ -349,54 +454,35 @@ impl Search<'_> {
                 .get(self.slots[3 * group]..self.slots[3 * group + 1])
                 .and_then(|earlier| {
                     self.steps += earlier.len();
-                    let mut pairs = text.get(at..at + earlier.len())?.iter().zip(earlier);
+                    let again = text.get(at..at + earlier.len())?;
                     let is_same =
-                        pairs.all(|(a, b)| a == b || ignores_case && a.eq_ignore_ascii_case(b));
+                        again == earlier || ignores_case && again.eq_ignore_ascii_case(earlier);
                     is_same.then_some((next, at + earlier.len()))
                 }),
-            Instruction::Atomic { to } => self.run_inner(next, at, None)?.map(|end| (to, end)),
+            Instruction::Atomic { to } => self.run(next, at, Goal::First)?.map(|end| (to, end)),
             Instruction::Look {
                 to,
                 behind,
                 is_wanted,
             } => {
                 let (least, most) = behind.unwrap_or((0, 0));
+                let goal = behind.map_or(Goal::Any, |_| Goal::EndAt(at));
                 let mut is_found = false;
-                for width in least..=most.min(at) {
-                    is_found = self
-                        .run_inner(next, at - width, behind.map(|_| at))?
-                        .is_some();
+                let starts = (0..=at).rev().filter(|start| text.is_char_boundary(*start));
+                for start in starts.take(most.saturating_add(1)).skip(least) {
+                    is_found = self.run(next, start, goal)?.is_some();
                     if is_found {
                         break;
                     }
+                }
+                // Only the places of a failed lookahead would fail again from another position.
+                if (is_found || behind.is_some()) && !self.program.has_references {
+                    self.forget(next..to);
                 }
                 (is_found == is_wanted).then_some((to, at))
             }
             Instruction::Match => None,
         })
-    }
-
-    fn run_inner(
-        &mut self,
-        next: usize,
-        at: usize,
-        end: Option<usize>,
-    ) -> Result<Option<usize>, StepLimitReached> {
-        self.depth += 1;
-        let found = self.run(next, at, end);
-        self.depth -= 1;
-        found
-    }
-
-    /// Notes a visit, and returns true for a repeated one, which can find nothing new. That does
-    /// not hold in an inner run, whose success does not end the search.
-    fn was_tried(&mut self, instruction: usize, at: usize) -> bool {
-        let place = instruction * (self.text.len() + 1) + at;
-        let Some(word) = self.tried.get_mut(place / 64).filter(|_| self.depth == 0) else {
-            return false;
-        };
-        let bit = 1 << (place % 64);
-        std::mem::replace(word, *word | bit) & bit != 0
     }
 
     fn save(&mut self, slot: usize, position: usize) {
@@ -430,16 +516,16 @@ fn has(class: &Class, character: char) -> bool {
     is_listed != class.is_negated
 }
 
-fn holds(anchor: Anchor, text: &[char], at: usize) -> bool {
-    let before = text[..at].last();
-    let after = text.get(at);
-    let is_word = |it: Option<&char>| it.is_some_and(|it| it.is_ascii_alphanumeric() || *it == '_');
+fn holds(anchor: Anchor, text: &str, at: usize) -> bool {
+    let before = text.as_bytes()[..at].last();
+    let after = text.as_bytes().get(at);
+    let is_word = |it: Option<&u8>| it.is_some_and(|it| it.is_ascii_alphanumeric() || *it == b'_');
     match anchor {
         Anchor::Start => before.is_none(),
         Anchor::End => after.is_none(),
-        Anchor::LastLineEnd => matches!(text[at..], [] | ['\n']),
-        Anchor::LineStart => before.is_none_or(|it| *it == '\n'),
-        Anchor::LineEnd => after.is_none_or(|it| *it == '\n'),
+        Anchor::LastLineEnd => matches!(text.as_bytes()[at..], [] | [b'\n']),
+        Anchor::LineStart => before.is_none_or(|it| *it == b'\n' && after.is_some()),
+        Anchor::LineEnd => after.is_none_or(|it| *it == b'\n'),
         Anchor::WordBoundary(is_wanted) => (is_word(before) != is_word(after)) == is_wanted,
     }
 }

@@ -1,73 +1,47 @@
-//! The regular expressions of policies and permissions.
+//! The regular expressions of policies and permissions. They match as in PCRE.
 
 mod backtrack;
 mod syntax;
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-use regex_lite::{Regex, RegexBuilder};
+use std::cell::Cell;
 
 use backtrack::{Program, StepLimitReached};
 
-/// The most bytes of a compiled expression.
-const COMPILED_BYTES_MAX: usize = 1 << 20;
 /// A list of names may take `LIST_STEPS` steps, plus `LIST_STEPS_PER_BYTE` for each of its bytes.
 /// Usual expressions need fewer steps than that per byte.
 const LIST_STEPS: usize = 5_000_000;
 const LIST_STEPS_PER_BYTE: usize = 32;
 
-/// An expression that is searched in a name.
+/// An expression that is searched in a name. At its step limit it finds no match.
 #[derive(Debug, Clone)]
 pub struct Pattern {
     text: String,
-    matcher: Matcher,
-}
-
-/// The algorithm with which a pattern is searched.
-#[derive(Debug, Clone)]
-enum Matcher {
-    /// For most expressions, also with lookaheads at the beginning, as in `^(?!amq\.)`. It takes
-    /// linear time.
-    Linear {
-        /// A substring of every name that matches. Searching for it is much quicker than running
-        /// the expression.
-        literal: String,
-        /// Each expression, and whether it must match or must not.
-        parts: Vec<(Regex, bool)>,
-    },
-    /// For other lookaround, back references and atomic groups. At its step limit it finds no
-    /// match.
-    Backtracking {
-        program: Program,
-        has_given_up: Arc<AtomicBool>,
-    },
+    /// The error is the reason why the text is invalid.
+    program: Result<Program, &'static str>,
+    has_given_up: Cell<bool>,
 }
 
 impl Pattern {
     /// Compiles an expression. The error says what is wrong with it.
     pub fn new(text: &str) -> Result<Self, String> {
-        let backtracking = || {
-            Program::new(text).map(|program| Matcher::Backtracking {
-                program,
-                has_given_up: Arc::default(),
-            })
-        };
-        // regex-lite would read the possessive `a*+` as `(a*)+`, so try backtracking first.
-        let is_possessive = ["*+", "++", "?+", "}+"]
-            .iter()
-            .any(|quantifier| text.contains(quantifier));
-        let matcher = if is_possessive {
-            backtracking().or_else(|why| linear(text).ok_or(why))
-        } else {
-            linear(text).map_or_else(backtracking, Ok)
-        };
-        let matcher =
-            matcher.map_err(|why| format!("invalid regular expression '{text}': {why}"))?;
-        Ok(Self {
+        let pattern = Self::stored(text);
+        pattern.error().map_or(Ok(pattern), Err)
+    }
+
+    /// Compiles an expression of the journal. Releases up to 0.8.0 stored some that PCRE refuses,
+    /// such as `a**`. Those keep their text, and match nothing.
+    pub(crate) fn stored(text: &str) -> Self {
+        Self {
             text: text.to_owned(),
-            matcher,
-        })
+            program: Program::new(text),
+            has_given_up: Cell::new(false),
+        }
+    }
+
+    /// What is wrong with a stored expression.
+    pub(crate) fn error(&self) -> Option<String> {
+        let why = self.program.as_ref().err()?;
+        Some(format!("invalid regular expression '{}': {why}", self.text))
     }
 
     /// The expression as it was given.
@@ -95,60 +69,22 @@ impl Pattern {
         names.iter().map(matches).collect()
     }
 
-    pub(crate) fn is_linear(&self) -> bool {
-        matches!(self.matcher, Matcher::Linear { .. })
+    /// True if a search has reached the step limit since the last call.
+    pub fn take_given_up(&self) -> bool {
+        self.has_given_up.take()
     }
 
     fn search(&self, name: &str, steps: &mut usize) -> bool {
-        match &self.matcher {
-            Matcher::Linear { literal, parts } => {
-                name.contains(literal.as_str())
-                    && parts
-                        .iter()
-                        .all(|(part, is_wanted)| part.is_match(name) == *is_wanted)
-            }
-            Matcher::Backtracking {
-                program,
-                has_given_up,
-            } => program
-                .search(name, steps)
-                .unwrap_or_else(|StepLimitReached| {
-                    has_given_up.store(true, Ordering::Relaxed);
-                    false
-                }),
-        }
+        let Ok(program) = &self.program else {
+            return false;
+        };
+        program
+            .search(name, steps)
+            .unwrap_or_else(|StepLimitReached| {
+                self.has_given_up.set(true);
+                false
+            })
     }
-
-    /// True if a search has reached the step limit since the last call.
-    pub fn take_given_up(&self) -> bool {
-        matches!(&self.matcher, Matcher::Backtracking { has_given_up, .. } if has_given_up.swap(false, Ordering::Relaxed))
-    }
-}
-
-fn linear(text: &str) -> Option<Matcher> {
-    let compile = |part: &str| {
-        RegexBuilder::new(part)
-            .size_limit(COMPILED_BYTES_MAX)
-            .build()
-            .ok()
-    };
-    let mut parts = Vec::new();
-    let mut rest = text.to_owned();
-    while let Some(ahead) = lookahead(&rest) {
-        let inner = compile(&format!("^(?:{})", ahead.inner))?;
-        if ahead.is_optional() {
-            // The empty group takes the quantifier, which would otherwise make the anchor optional.
-            rest = format!("^(?:){}", ahead.rest);
-        } else {
-            parts.push((inner, ahead.must_match));
-            rest = format!("^{}", ahead.rest);
-        }
-    }
-    parts.push((compile(&rest)?, true));
-    Some(Matcher::Linear {
-        literal: literal(text),
-        parts,
-    })
 }
 
 impl PartialEq for Pattern {
@@ -158,74 +94,6 @@ impl PartialEq for Pattern {
 }
 
 impl Eq for Pattern {}
-
-/// The plain characters with which an expression without alternatives begins.
-fn literal(text: &str) -> String {
-    let mut literal = String::new();
-    let mut characters = text.strip_prefix('^').unwrap_or(text).chars();
-    while let Some(character) = characters.next() {
-        match character {
-            '\\' if characters.next() == Some('.') => literal.push('.'),
-            'a'..='z' | 'A'..='Z' | '0'..='9' | '-' | '_' | ':' | '/' => literal.push(character),
-            _ => {
-                // Drop the last character, because a quantifier may make it optional, also
-                // indirectly, as in `a+*`.
-                if !matches!(character, '$' | '.') {
-                    literal.pop();
-                }
-                break;
-            }
-        }
-    }
-    if text.contains('|') {
-        String::new()
-    } else {
-        literal
-    }
-}
-
-/// An expression of the form `^(?!inner)rest` or `^(?=inner)rest`.
-struct Lookahead<'a> {
-    inner: &'a str,
-    must_match: bool,
-    rest: &'a str,
-}
-
-impl Lookahead<'_> {
-    /// True if a quantifier follows whose minimum is zero. Such a lookahead excludes nothing.
-    fn is_optional(&self) -> bool {
-        match self.rest.strip_prefix("{0") {
-            Some(after) => after.trim_start_matches('0').starts_with([',', '}']),
-            None => self.rest.starts_with(['?', '*']),
-        }
-    }
-}
-
-/// Splits off a leading lookahead, unless an alternative follows to which it would not apply.
-fn lookahead(text: &str) -> Option<Lookahead<'_>> {
-    let inner = text.strip_prefix("^(?!").or(text.strip_prefix("^(?="))?;
-    let mut depth = 1;
-    let mut is_in_class = false;
-    let mut end = None;
-    let mut characters = inner.char_indices();
-    while let Some((at, character)) = characters.next() {
-        match character {
-            '\\' => drop(characters.next()),
-            '[' | ']' => is_in_class = character == '[',
-            _ if is_in_class => {}
-            '(' => depth += 1,
-            ')' => depth -= 1,
-            '|' if depth == 0 => return None,
-            _ => {}
-        }
-        end = end.or((depth == 0).then_some(at));
-    }
-    Some(Lookahead {
-        inner: inner.get(..end?)?,
-        must_match: text.starts_with("^(?="),
-        rest: inner.get(end? + 1..)?,
-    })
-}
 
 #[cfg(test)]
 mod tests {
@@ -257,8 +125,6 @@ mod tests {
             ("^(?!a)*a", "a", true),
             ("^(?!a)+a", "a", false),
             ("^(?!a)?(?U)b.*", "bc", true),
-            // PCRE refuses this, but a release may have stored it.
-            ("^(?!a)**b", "b", true),
         ] {
             assert_eq!(
                 Pattern::new(pattern).unwrap().matches(name),
@@ -278,6 +144,11 @@ mod tests {
             "^(?!a",
             r"(a)\2",
             "(a)(?1)",
+            "a(?R)?b",
+            "a**",
+            "(?u)a",
+            r"\u0061",
+            "a{99999999999999999999}",
             "[b-a]",
             "((a{100}){100}){100}",
             "((?=){9999}){9999}",
@@ -299,6 +170,45 @@ mod tests {
                 "{line}"
             );
         }
+    }
+
+    #[test]
+    fn escapes_and_flags_match_as_in_pcre2() {
+        for line in include_str!("pcre2-answers.txt").lines().skip(1) {
+            let [pattern, name, expected] = Vec::from_iter(line.split('\t'))[..] else {
+                panic!("{line}")
+            };
+            let name = name.replace(r"\n", "\n").replace(r"\a", "\x07");
+            let is_match = Pattern::new(pattern).unwrap().matches(&name);
+            assert_eq!(is_match.to_string(), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn an_expression_without_repeated_work_takes_no_steps_at_any_size() {
+        let names = Vec::from_iter((0..1500).map(|n| format!(r"service-{n}\.events"))).join("|");
+        let long = "service-1499.".repeat(20)[..235].to_owned();
+        let listed = long.clone() + "-service-1499.events";
+        for (text, name, expected) in [
+            (names.clone(), &listed, true),
+            (names.clone(), &long, false),
+            (format!("^(?!.*({names}))"), &long, true),
+            (r"^(?!([\w-]+\.?)*dlq$)".into(), &long, true),
+            (r"^([\w-]+\.?)+$".into(), &listed, true),
+            (r"^(.*)*(.*)*dlq$".into(), &listed, false),
+            (r"^((?!dlq).)*$".into(), &listed, true),
+        ] {
+            let mut steps = 0;
+            let is_match = Pattern::new(&text).unwrap().search(name, &mut steps);
+            assert_eq!((is_match, steps), (expected, 0), "{text:.40}");
+        }
+    }
+
+    #[test]
+    fn a_large_expression_gives_up_on_a_text_that_is_longer_than_any_name() {
+        let pattern = Pattern::new("q|x{60000}").unwrap();
+        assert!(pattern.matches(&"q".repeat(255)) && !pattern.take_given_up());
+        assert!(!pattern.matches(&"q".repeat(1 << 20)) && pattern.take_given_up());
     }
 
     #[test]
@@ -353,7 +263,11 @@ mod tests {
                 prop_oneof![
                     (inner.clone(), inner.clone()).prop_map(|(a, b)| a + &b),
                     (inner.clone(), inner.clone()).prop_map(|(a, b)| format!("({a}|{b})")),
-                    inner.clone().prop_map(|a| format!("(?i:{a})")),
+                    (
+                        prop::sample::select(vec!["i:", "=", "!", "<=", "<!", ">"]),
+                        inner.clone()
+                    )
+                        .prop_map(|(kind, a)| format!("(?{kind}{a})")),
                     (inner, quantifier).prop_map(|(a, quantifier)| format!("(?:{a}){quantifier}")),
                 ]
             })
@@ -361,9 +275,11 @@ mod tests {
 
     proptest! {
         #[test]
-        fn backtracking_finds_what_the_linear_matcher_finds(text in expression(), name in "[abAB1-]{0,5}") {
-            if let Ok(is_found) = Program::new(&text).unwrap().search(&name, &mut 0) {
-                prop_assert_eq!(is_found, Regex::new(&text).unwrap().is_match(&name));
+        fn skipping_tried_places_changes_no_answer(text in expression(), name in "[abAB1é-]{0,5}") {
+            // With a back reference, nothing is skipped.
+            let plain = Program::new(&format!(r"(?:{text})(?<e>)\k<e>")).unwrap();
+            if let Ok(is_found) = plain.search(&name, &mut 0) {
+                prop_assert_eq!(is_found, Pattern::new(&text).unwrap().matches(&name));
             }
         }
 

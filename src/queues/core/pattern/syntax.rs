@@ -17,6 +17,13 @@ pub(super) struct Class {
     pub ignores_case: bool,
 }
 
+impl Class {
+    /// The steps that testing a character counts as.
+    pub fn cost(&self) -> usize {
+        1 + self.ranges.len() / 8
+    }
+}
+
 /// An assertion about a position, such as `^`.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Anchor {
@@ -63,6 +70,7 @@ struct Flags {
     is_multiline: bool,
     dot_matches_all: bool,
     ignores_space: bool,
+    is_ungreedy: bool,
 }
 
 /// The state of the parser within one expression.
@@ -76,7 +84,7 @@ struct Parser<'a> {
     groups_needed: usize,
 }
 
-/// The expression, and the number of its groups.
+/// The expression, and the number of its groups. That is 0 if nothing refers to a group.
 pub(super) fn parse(text: &str) -> Parsed<(Node, usize)> {
     let mut parser = Parser {
         rest: text,
@@ -89,6 +97,7 @@ pub(super) fn parse(text: &str) -> Parsed<(Node, usize)> {
     match () {
         () if !parser.rest.is_empty() => Err("unmatched closing parenthesis"),
         () if parser.groups_needed > parser.groups.len() => Err(NO_GROUP),
+        () if parser.groups_needed == 0 => Ok((node, 0)),
         () => Ok((node, parser.groups.len())),
     }
 }
@@ -127,6 +136,12 @@ impl<'a> Parser<'a> {
         digits
     }
 
+    /// Reads a number of repetitions, if one follows.
+    fn count(&mut self) -> Option<usize> {
+        let digits = self.digits(10, usize::MAX);
+        (!digits.is_empty()).then(|| digits.parse().unwrap_or(usize::MAX))
+    }
+
     fn choice(&mut self, depth: usize) -> Parsed {
         if depth > DEPTH_MAX {
             return Err("groups are nested too deeply");
@@ -136,9 +151,9 @@ impl<'a> Parser<'a> {
         loop {
             self.skip_blanks()?;
             if self.rest.is_empty() || !self.is_quoting && self.rest.starts_with(['|', ')']) {
-                choices.push(Node::Sequence(std::mem::take(&mut sequence)));
+                choices.push(joined(std::mem::take(&mut sequence), Node::Sequence));
                 if !self.take("|") {
-                    return Ok(Node::Choice(choices));
+                    return Ok(joined(choices, Node::Choice));
                 }
             } else if let Some(atom) = self.atom(depth)? {
                 self.skip_blanks()?;
@@ -166,7 +181,7 @@ impl<'a> Parser<'a> {
             } else if self.flags.ignores_space && self.take("#") {
                 self.rest = self.rest.split_once('\n').map_or("", |(_, rest)| rest);
             } else if self.flags.ignores_space
-                && self.rest.starts_with(|it: char| it.is_ascii_whitespace())
+                && self.rest.starts_with(|it| matches!(it, '\t'..='\r' | ' '))
             {
                 self.next()?;
             } else {
@@ -182,14 +197,18 @@ impl<'a> Parser<'a> {
         if max.is_some_and(|max| max < min) {
             return Err("numbers out of order in a quantifier");
         }
-        let is_greedy = !self.take("?");
+
+        self.skip_blanks()?;
+        let is_possessive = !self.is_quoting && self.take("+");
+        let is_inverted = !self.is_quoting && !is_possessive && self.take("?");
+        let is_greedy = is_possessive || is_inverted == self.flags.is_ungreedy;
         let node = Node::Repeat {
             node: node.into(),
             min,
             max,
             is_greedy,
         };
-        Ok(if is_greedy && self.take("+") {
+        Ok(if is_possessive {
             Node::Atomic(node.into())
         } else {
             node
@@ -204,9 +223,9 @@ impl<'a> Parser<'a> {
             '+' => Some((1, None)),
             '?' => Some((0, Some(1))),
             '{' => {
-                let min = self.digits(10, 9).parse().ok()?;
+                let min = self.count()?;
                 let max = if self.take(",") {
-                    self.digits(10, 9).parse().ok()
+                    self.count()
                 } else {
                     Some(min)
                 };
@@ -316,11 +335,12 @@ impl<'a> Parser<'a> {
                 'm' => self.flags.is_multiline = is_on,
                 's' => self.flags.dot_matches_all = is_on,
                 'x' => self.flags.ignores_space = is_on,
+                'U' => self.flags.is_ungreedy = is_on,
                 '-' => is_on = false,
                 end @ (':' | ')') => return Ok(end == ':'),
                 _ => {
                     return Err(
-                        "recursion, conditions and flags other than i, m, s and x are not supported",
+                        "recursion, conditions and flags other than i, m, s, x and U are not supported",
                     );
                 }
             }
@@ -397,6 +417,10 @@ impl<'a> Parser<'a> {
             'x' if self.take("{") => code(self.until('}')?, 16)?,
             'x' => code(self.digits(16, 2), 16)?,
             '0' => code(self.digits(8, 2), 8).unwrap_or_else(|_| single('\0')),
+            'v' => vec![(0x0a, 0x0d)],
+            'V' => vec![(0, 0x09), (0x0e, u32::MAX)],
+            'a' => single('\x07'),
+            'e' => single('\x1b'),
             'b' => single('\x08'),
             'f' => single('\x0c'),
             'n' => single('\n'),
@@ -431,8 +455,11 @@ impl<'a> Parser<'a> {
     fn member(&mut self) -> Parsed<Ranges> {
         if self.take("[:") {
             let is_negated = self.take("^");
-            let name = self.until(']')?;
-            return named_class(name.strip_suffix(':').unwrap_or(""), is_negated);
+            let name = match self.until(']')?.strip_suffix(':').unwrap_or("") {
+                "lower" | "upper" if self.flags.ignores_case => "alpha",
+                name => name,
+            };
+            return named_class(name, is_negated);
         }
         match self.next()? {
             '\\' => self.escaped_ranges(),
@@ -447,6 +474,11 @@ impl<'a> Parser<'a> {
             ignores_case: self.flags.ignores_case,
         })
     }
+}
+
+/// Joins nodes with `join`, unless there is just one.
+fn joined(nodes: Vec<Node>, join: fn(Vec<Node>) -> Node) -> Node {
+    <[Node; 1]>::try_from(nodes).map_or_else(join, |[node]| node)
 }
 
 fn single(character: char) -> Ranges {

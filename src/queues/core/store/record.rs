@@ -436,7 +436,7 @@ impl Definition {
                 }
             }
             PERMISSION => {
-                let permission = Permission::new(&long(value)?, &long(value)?, &long(value)?)?;
+                let permission = Permission::stored(&long(value)?, &long(value)?, &long(value)?);
                 Self::Permission {
                     vhost: short(key)?,
                     user: short(key)?,
@@ -444,7 +444,7 @@ impl Definition {
                 }
             }
             POLICY => {
-                let mut policy = Policy::new(
+                let mut policy = Policy::stored(
                     &long(value)?,
                     &short(value)?,
                     value.try_get_i64()?,
