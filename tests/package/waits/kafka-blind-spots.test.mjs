@@ -217,13 +217,15 @@ test('a table that has failed is unfinished until it is closed, unless its topic
   await cluster.drained()
 
   await producer.send({ topic: 'orders', messages: [{ key: 'tea', value: '1' }] })
-  const fault = cluster.injectFault({ api: 'Fetch', error: 'TOPIC_AUTHORIZATION_FAILED', count: 'always' })
-  const table = kafka.table({ topic: 'orders' })
-  await assert.rejects(table.ready, { type: 'TOPIC_AUTHORIZATION_FAILED' })
-  fault.clear()
-  await outlasts((limit) => cluster.drained(limit), /ms: client 'prices' has crashed while reading 'orders'/)
-  await table.close()
-  await cluster.drained()
+  for (const stop of [undefined, new AbortController()]) {
+    const fault = cluster.injectFault({ api: 'Fetch', error: 'TOPIC_AUTHORIZATION_FAILED', count: 'always' })
+    const table = kafka.table({ topic: 'orders', signal: stop?.signal })
+    await assert.rejects(table.ready, { type: 'TOPIC_AUTHORIZATION_FAILED' })
+    fault.clear()
+    await outlasts((limit) => cluster.drained(limit), /ms: client 'prices' has crashed while reading 'orders'/)
+    await (stop ? stop.abort() : table.close())
+    await cluster.drained()
+  }
 })
 
 test('a share consumer that has left is missed only if it had not finished what it got', async (t) => {

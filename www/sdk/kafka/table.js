@@ -58,7 +58,7 @@ export class Table {
   #log
   #ending = closingForMany()
   #unlisten
-  #asReader
+  #listAsCrashed
   /** @type {(() => void) | undefined} */
   #unlistCrashed
   /** @type {Map<string, unknown>} */
@@ -110,7 +110,10 @@ export class Table {
       follows: (topicId) => this.#shows(topicId ?? null),
       position: (partition) => (this.#reader ? Consumer.position(this.#reader.consumer, this.#topic, partition) : -1),
     }
-    this.#asReader = asReader
+    this.#listAsCrashed = (/** @type {Error} */ error) => {
+      this.#unlistCrashed = listAsCrashed(shared, asReader, error)
+      signal?.addEventListener('abort', () => this.#unlistCrashed?.(), { once: true })
+    }
     localReaders(shared.closed).add(asReader)
 
     const onAbort = () => this.#end(signal?.reason)
@@ -327,7 +330,7 @@ export class Table {
     if (this.#ending.signal.aborted) return
     this.#error = error
     this.#end(error)
-    this.#unlistCrashed = listAsCrashed(this.#shared, this.#asReader, error)
+    this.#listAsCrashed(error)
     this.#changed()
   }
 
