@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { openInPage } from '../../support/jobs.mjs'
+import { outlasts } from './tools.mjs'
 
 test('a joined tab waits for a chain from Kafka to a job, without opening the queues', async (t) => {
   const site = await startSite(t)
@@ -107,4 +108,32 @@ test('drained asks the table of another handle in its tab', async (t) => {
     return cluster.drained()
   }, '/sdk/index.js')
   assert.deepEqual(outcome, { blindSpots: [] })
+})
+
+test("a job is unfinished although its worker has ended with the owner's tab", { timeout: 120_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const owner = await browser.open(`${site.url}/pages/blank.html`)
+  await owner.evaluate(openInPage)
+  const guest = await browser.open(`${site.url}/pages/blank.html`)
+  await guest.evaluate(async (url) => {
+    globalThis.cluster = await (await import(url)).createCluster({ name: 'album', brokers: 1 })
+  }, '/sdk/index.js')
+  await owner.evaluate(async () => {
+    await globalThis.jobs.add('cat')
+    await new Promise((started) => globalThis.jobs.work(() => new Promise(() => started(null))))
+  })
+  await owner.close()
+
+  const drained = (/** @type {{ timeout: number }} */ limit) =>
+    guest
+      .evaluate((limit) => globalThis.cluster.drained(limit).catch(({ name, message }) => ({ name, message })), limit)
+      .then((result) => ('blindSpots' in result ? result : Promise.reject(result)))
+  await outlasts(drained, /the queues are not open/)
+  await guest.evaluate(async (url) => {
+    globalThis.jobs = await (await import(url)).openJobs(globalThis.cluster, 'uploads')
+  }, '/sdk/jobs.js')
+  await outlasts(drained, /'jobs.uploads' has 1 ready/)
+  await guest.evaluate(() => void globalThis.jobs.work(() => {}))
+  await drained({ timeout: 30_000 })
 })
