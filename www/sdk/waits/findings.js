@@ -43,12 +43,13 @@ export class Findings {
 
   /**
    * Adds pending work that `except` can leave out.
-   * @param {string} reason
+   * @param {string[]} reasons
    * @param {ConsumerSelector | undefined} owner
+   * @param {string} [remark] is appended to each reason
    */
-  addWork(reason, owner) {
-    this.pending.push(reason)
-    this.#owners.push(owner)
+  addWork(reasons, owner, remark = '') {
+    for (const reason of reasons) this.pending.push(reason + remark)
+    if (reasons.length > 0) this.#owners.push(owner)
   }
 
   /** @param {BlindSpot} blindSpot */

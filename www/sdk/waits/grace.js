@@ -12,35 +12,22 @@ const GRACE_MS = 10
  */
 const QUIET_POLLS = 3
 
-/** It begins with the first of the consecutive polls that find the same state and no work. */
-export class GracePeriod {
-  #first
-  #last
-  #quietPolls = 1
-
-  /** @param {Snapshot} snapshot */
-  constructor(snapshot) {
-    this.#first = this.#last = snapshot
+/**
+ * Returns the pause before the next poll of the grace period, or undefined if that period is over.
+ * @param {Snapshot[]} polls two or more in a row that have found the same state and no work
+ */
+export function gracePause(polls) {
+  const last = polls[polls.length - 1]
+  const leftMsAt = (/** @type {Snapshot} */ poll) => {
+    const [from, to] = [polls[0], poll].map(({ logs }) => logs.newest?.date)
+    return from && to ? Math.max(GRACE_MS - Math.abs(to - from), 0) : 0
   }
+  if (leftMsAt(polls[polls.length - 2]) === 0) return undefined
 
-  /**
-   * Returns the pause before the next poll, or undefined if this poll has ended the period.
-   * @param {Snapshot} snapshot
-   */
-  pauseAfter(snapshot) {
-    if (this.#leftMs() === 0) return undefined
+  // Even in a quiet cluster, records may linger in a producer, as they do by default in Java and librdkafka.
+  const readers = last.logs.partitions().flatMap(({ log }) => log.readers)
+  if (mayLinger() || readers.some(({ isOpen, software }) => isOpen && software !== 'tabmq')) return leftMsAt(last)
 
-    const isSame = snapshot.turns && JSON.stringify(snapshot.turns) === JSON.stringify(this.#last.turns)
-    this.#quietPolls = isSame ? this.#quietPolls + 1 : 1
-    this.#last = snapshot
-
-    // Even in a quiet cluster, records may linger in a producer, as they do by default in Java and librdkafka.
-    if (mayLinger() || snapshot.logs.hasForeignReaders) return this.#leftMs()
-    return this.#quietPolls >= QUIET_POLLS ? undefined : 0
-  }
-
-  #leftMs() {
-    const [first, last] = [this.#first, this.#last].map(({ logs }) => logs.newest?.date)
-    return first && last ? Math.max(GRACE_MS - Math.abs(last - first), 0) : 0
-  }
+  const same = polls.slice(-QUIET_POLLS).filter(({ turns }) => JSON.stringify(turns) === JSON.stringify(last.turns))
+  return last.turns && same.length === QUIET_POLLS ? undefined : 0
 }

@@ -43,8 +43,7 @@ function checkLocalReaders(poll, local) {
         ]
     if (reasons.length === 0) continue
 
-    const selector = selectorOf(poll, local, clientId, topic)
-    for (const reason of reasons) findings.addWork(reason, selector)
+    findings.addWork(reasons, selectorOf(poll, local, clientId, topic))
     findings.hasLocalWork = true
   }
 }

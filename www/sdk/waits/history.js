@@ -3,8 +3,7 @@
 import { topicsOf } from './groups.js'
 import { queueName } from './queues.js'
 
-/** @import { Partition } from './logs.js' */
-/** @import { Group, Member, Queue } from './progress.js' */
+/** @import { Group, Queue } from './progress.js' */
 /** @import { Snapshot } from './shared-polls.js' */
 /** @import { Poll } from './waits.js' */
 
@@ -41,8 +40,8 @@ export class History {
    */
   #queues = new Map()
 
-  /** @type {Map<string, Start>} */
-  #starts = new Map()
+  /** @type {Map<string, Start>} by topic id, partition and group */
+  starts = new Map()
 
   /**
    * Records the consumers that a poll has found.
@@ -51,7 +50,7 @@ export class History {
   note({ number, logs, groups, server, brokersUptime }) {
     this.polls = number
     if (logs.resetAt > this.#resetAt) {
-      for (const notes of [this.#groups, this.#queues, this.#starts]) notes.clear()
+      for (const notes of [this.#groups, this.#queues, this.starts]) notes.clear()
       this.#resetAt = logs.resetAt
     }
 
@@ -103,25 +102,5 @@ export class History {
     const topicIds = [...(this.#groups.get(group.name)?.topicIds ?? [])]
     const unchanged = topicIds.filter(([topic, id]) => logs.idOf(topic) === id).map(([topic]) => topic)
     return unchanged.length > 0 ? unchanged : [...new Set(group.commits.map(({ topic }) => topic))]
-  }
-
-  /**
-   * Where a partition's owner began to read, if an earlier poll has found that out.
-   * @param {Group} group
-   * @param {Partition} partition
-   * @param {Member | undefined} owner
-   */
-  startOf(group, { log }, owner) {
-    const start = this.#starts.get(`${log.topicId} ${log.partition} ${group.name}`)
-    return !owner || start?.memberId === owner.id ? start : undefined
-  }
-
-  /**
-   * @param {Group} group
-   * @param {Partition} partition
-   * @param {Start} start
-   */
-  noteStart(group, { log }, start) {
-    this.#starts.set(`${log.topicId} ${log.partition} ${group.name}`, start)
   }
 }

@@ -6,59 +6,37 @@
 /** @import { Consumer, Reader } from './progress.js' */
 
 /**
- * The two parts of the message about a library that acknowledges early.
- * @typedef {object} EarlyAck
- * @property {string} habit what the library does by default
- * @property {string} advice the setting that helps
- */
-
-/**
  * librdkafka and its bindings, by the name that they send in ApiVersions.
  * @param {{ software: string }} client
  */
 export const isLibrdkafka = ({ software }) => /rdkafka|^confluent-kafka/.test(software)
 
 /**
+ * If a reader's library commits early, says how, and which setting helps.
  * @param {Reader} reader
- * @returns {EarlyAck | undefined}
  */
 export function earlyCommitOf(reader) {
-  if (isLibrdkafka(reader))
-    return {
-      habit: 'librdkafka by default commits in the background, even while a handler runs',
-      advice: 'Set enable.auto.commit=false, and commit after each handler',
-    }
+  const habit = 'by default commits in the background, even while a handler runs'
+  if (isLibrdkafka(reader)) return `librdkafka ${habit}. Set enable.auto.commit=false, and commit after each handler`
 
   // These two may name themselves only in their default client id.
   const names = `${reader.software} ${reader.clientId}`
   if (names.includes('aiokafka'))
-    return {
-      habit: 'aiokafka by default commits in the background, even while a handler runs',
-      advice: 'Set enable_auto_commit=False, and commit after each handler',
-    }
+    return `aiokafka ${habit}. Set enable_auto_commit=False, and commit after each handler`
   if (names.includes('segmentio/kafka-go'))
-    return {
-      habit: "kafka-go's ReadMessage commits a record before it returns it",
-      advice: 'Use FetchMessage, and call CommitMessages after each handler',
-    }
+    return "kafka-go's ReadMessage commits a record before it returns it. Use FetchMessage, and call CommitMessages after each handler"
   return undefined
 }
 
 /**
+ * The same for a queue's consumer.
  * @param {Consumer} consumer
- * @returns {EarlyAck | undefined}
  */
 export function earlyAckOf({ client, hasGotMessages, hasAckedOutsideTransaction }) {
   if (client.product === 'py-amqp' && hasGotMessages)
-    return {
-      habit: 'Celery, which uses this AMQP library, by default acknowledges a task before it runs it',
-      advice: 'Set task_acks_late=True',
-    }
+    return 'Celery, which uses this AMQP library, by default acknowledges a task before it runs it. Set task_acks_late=True'
   if (client.protocol === 'OpenWire' && hasAckedOutsideTransaction)
-    return {
-      habit: "outside a transaction, JMS's receive() by default acknowledges a message before it returns it",
-      advice: 'Use a transacted session (sessionTransacted=true in Spring)',
-    }
+    return "outside a transaction, JMS's receive() by default acknowledges a message before it returns it. Use a transacted session (sessionTransacted=true in Spring)"
   return undefined
 }
 

@@ -18,9 +18,6 @@ export class Logs {
   /** True if a search has begun or advanced. The next poll can then find out more, even if the cluster is idle. */
   hasNewProbes = false
 
-  /** True if a client other than tabmq's own has fetched, and is still connected. */
-  hasForeignReaders
-
   /** When the brokers were last reset, or 0. */
   resetAt
 
@@ -33,7 +30,6 @@ export class Logs {
    */
   #searches = new Map()
 
-  /** @type {Map<string, Probe> | undefined} */
   #earlierSearches
 
   /**
@@ -49,13 +45,9 @@ export class Logs {
 
     const logs = current.flatMap((broker) => broker.logs)
     this.#logs = new Map(logs.map((log) => [`${log.topicId} ${log.partition} ${log.epoch}`, log]))
-    this.hasForeignReaders = logs.some(({ readers }) =>
-      readers.some((reader) => reader.isOpen && reader.software !== 'tabmq'),
-    )
 
-    if (!last) return
-    this.#earlierSearches = last.#searches
-    for (const [index, probe] of last.probes().entries()) {
+    this.#earlierSearches = last && last.#searches
+    for (const [index, probe] of last?.probes().entries() ?? []) {
       const result = current.map((broker) => broker.searchResults[index]).find(Boolean)
       if (!result) continue
       this.hasNewProbes ||= !result.isRecord && result.offset !== probe.from
@@ -121,24 +113,16 @@ export class Logs {
   }
 
   /**
-   * The lag of a client id. Aborted records don't count if all its readers use `read_committed`.
+   * The lag of a client id. Aborted records don't count if all its readers use `read_committed`. Closed readers matter
+   * only if none is open.
    * @param {Log} log
    * @param {number} position
    * @param {string | undefined} clientId
    */
   lagOf(log, position, clientId) {
-    return position >= log.end ? 0 : this.lag(log, position, readsCommitted(log, clientId))
+    if (position >= log.end) return 0
+    const all = log.readers.filter((reader) => reader.clientId === clientId)
+    const readers = all.some(({ isOpen }) => isOpen) ? all.filter(({ isOpen }) => isOpen) : all
+    return this.lag(log, position, readers.length > 0 && readers.every(({ readCommitted }) => readCommitted))
   }
-}
-
-/**
- * True if all readers of a client id use `read_committed`. Closed readers count only if none is open.
- * @param {Log} log
- * @param {string | undefined} clientId
- */
-function readsCommitted(log, clientId) {
-  const readers = log.readers.filter((reader) => reader.clientId === clientId)
-  const open = readers.filter(({ isOpen }) => isOpen)
-  const deciding = open.length > 0 ? open : readers
-  return deciding.length > 0 && deciding.every(({ readCommitted }) => readCommitted)
 }

@@ -30,7 +30,7 @@ export function checkGroup(poll, group, remark = '') {
   const topics = history.topicsOf(poll, group)
   const check = group.isShare ? whyShareUnfinished : whyUnfinished
   const reasons = workByPartition(poll, `group '${group.name}'`, topics, (one) => check(poll, group, one))
-  for (const reason of reasons) findings.addWork(reason + remark, { group: group.name })
+  findings.addWork(reasons, { group: group.name }, remark)
 }
 
 /** @type {GroupCheck} */
@@ -71,8 +71,8 @@ export function checkLibrary({ findings, options }, group, readers) {
 
   const { clientId } = reader
   const message =
-    `drained can't see when client '${clientId}' of group '${group}' has finished a record: ${library.habit}. ` +
-    `${library.advice}. If it commits only after its work, ${cure('trust', { group })}.`
+    `drained can't see when client '${clientId}' of group '${group}' has finished a record: ${library}. ` +
+    `If it commits only after its work, ${cure('trust', { group })}.`
   findings.addBlindSpot({ kind: 'earlyAck', message, clientId, group })
 }
 

@@ -55,15 +55,18 @@ export function checkNonMembers(poll) {
     // A partition without a leader holds up only a consumer that is still there.
     const isThere = isRemoved(client) || (isStandalone(poll, client) && client.isConnected)
     const topics = topicsOf([client]).filter((topic) => isThere || logs.partitions([topic]).some(check))
-    for (const reason of reasonsByPartition(poll, `group '${group}'`, topics, check))
-      findings.addWork(reason + (hasJoined ? MAY_COME_BACK : ''), { group })
+    findings.addWork(
+      reasonsByPartition(poll, `group '${group}'`, topics, check),
+      { group },
+      hasJoined ? MAY_COME_BACK : '',
+    )
   }
 
   for (const { topic, index, log } of logs.partitions())
     for (const group of log.unfinishedShares) {
       if (groups.get(group)?.members.length !== 0 || isSelected(options.except, { group })) continue
       const reason = `group '${group}' has not finished its records of partition ${index} of '${topic}'`
-      findings.addWork(reason + MAY_COME_BACK, { group })
+      findings.addWork([reason], { group }, MAY_COME_BACK)
     }
 }
 

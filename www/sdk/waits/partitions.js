@@ -31,10 +31,8 @@ export function reasonsByPartition({ logs }, consumer, topics, check) {
  * @type {typeof reasonsByPartition}
  */
 export function workByPartition(poll, consumer, topics, check) {
-  return reasonsByPartition(poll, consumer, topics, (partition) => {
-    poll.findings.counters.push(partition.log.epoch, partition.log.end)
-    return check(partition)
-  })
+  for (const { log } of poll.logs.partitions(topics)) poll.findings.counters.push(log.epoch, log.end)
+  return reasonsByPartition(poll, consumer, topics, check)
 }
 
 /** @param {number} lag */

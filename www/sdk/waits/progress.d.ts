@@ -18,7 +18,7 @@ export interface ProgressRequest {
  */
 export interface Turns {
   /** By broker id. */
-  brokers: Record<number, number | undefined>
+  brokers: Record<number, number>
   queues?: number | undefined
 }
 
@@ -52,7 +52,7 @@ export interface ProgressResponse {
 export interface BrokerProgress {
   id: number
   /** See `Turns`. */
-  turns?: number
+  turns: number
   date: number
   /** When it was last reset, or 0. */
   resetAt: number

@@ -77,8 +77,11 @@ export function checkQueue(poll, queue, remark = '') {
   checkAcks(poll, queue)
 
   const { client } = queue.consumers.at(0) ?? queue.lastReader ?? {}
-  for (const reason of messagesLeft(poll, queue)) findings.addWork(reason + remark, selectorOf(queue, client))
+  findings.addWork(messagesLeft(poll, queue), selectorOf(queue, client), remark)
 }
+
+/** @param {string} id */
+const unfinishedJob = (id) => `the handler of job '${id}' has not finished`
 
 /**
  * Finds this thread's handlers that still run after their job has timed out or was cancelled. No queue shows them.
@@ -87,10 +90,9 @@ export function checkQueue(poll, queue, remark = '') {
 export function checkAbortedJobs({ thread, findings, options }) {
   for (const [worker, queue] of thread.jobWorkers) {
     if ((hasTarget(options) && options.queue !== queue) || isSelected(options.except, { queue, vhost: '/' })) continue
-    for (const id of worker.abortedJobs()) {
-      findings.addWork(`the handler of job '${id}' has not finished`, { queue })
-      findings.hasLocalWork = true
-    }
+    const ids = worker.abortedJobs()
+    findings.addWork(ids.map(unfinishedJob), { queue })
+    findings.hasLocalWork ||= ids.length > 0
   }
 }
 
@@ -108,7 +110,7 @@ function messagesLeft(poll, queue) {
     reasons.push(
       `${name} ${isPaused ? 'is paused, and ' : ''}has ${ready} ready and ${unacked} unacknowledged messages`,
     )
-  for (const id of runningJobs) reasons.push(`the handler of job '${id}' has not finished`)
+  reasons.push(...runningJobs.map(unfinishedJob))
 
   for (const id of queue.topicReaders) {
     const reader = server?.topicReaders.find((reader) => reader.id === id)
@@ -161,8 +163,8 @@ function checkAcks({ findings, options }, queue) {
     const subject = subjectOf(queue, consumer.client)
     if (!library || consumer.hasAutoAcked || isSelected(options.trust, subject)) continue
     const message =
-      `drained can't see when ${clientName(consumer.client)} has finished a message of ${name}: ${library.habit}. ` +
-      `${library.advice}. If it acknowledges only after its work, ${cure('trust', selectorOf(queue, consumer.client))}.`
+      `drained can't see when ${clientName(consumer.client)} has finished a message of ${name}: ${library}. ` +
+      `If it acknowledges only after its work, ${cure('trust', selectorOf(queue, consumer.client))}.`
     findings.addBlindSpot({ kind: 'earlyAck', message, ...subject })
   }
 }

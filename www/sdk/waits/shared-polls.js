@@ -19,7 +19,7 @@ import { Logs } from './logs.js'
  * @property {string} brokersUptime changes whenever a broker fails or comes back
  * @property {ServerProgress | undefined} server undefined if the queues are not open, or their server has not answered
  * @property {string | undefined} serverPendingReason why it has not answered
- * @property {Turns | undefined} turns undefined if no broker has answered, or the queue server has not
+ * @property {Turns | undefined} turns undefined if the queue server has not answered, or nobody has
  */
 
 /**
@@ -37,14 +37,6 @@ import { Logs } from './logs.js'
  * @property {boolean} [isConfirming] true if that poll may end a `drained`
  */
 
-/**
- * One wait's request for the next snapshot.
- * @typedef {object} Request
- * @property {Pace} pace
- * @property {AbortSignal} ended
- * @property {(snapshot: Promise<Snapshot>) => void} resolve
- */
-
 /** The time between two polls if no turn can be awaited, in ms. */
 const RETRY_MS = 10
 /**
@@ -55,22 +47,17 @@ const SILENCE_MS = 250
 
 /** A poll loop whose snapshots go to all the waits that have asked for one. It ends when no wait asks. */
 export class SharedPolls {
-  #owner
-  #history
-  #closed
+  #cluster
   #target
 
   /**
    * The waits that want the next poll.
-   * @type {Request[]}
+   * @type {{ pace: Pace, ended: AbortSignal, resolve: (snapshot: Promise<Snapshot>) => void }[]}
    */
   #requests = []
 
-  /** @type {Logs | undefined} */
-  #lastLogs
-
-  /** @type {Turns | undefined} */
-  #lastTurns
+  /** @type {Snapshot | undefined} */
+  #last
 
   /** @type {AbortController | undefined} */
   #pause
@@ -81,10 +68,8 @@ export class SharedPolls {
    * @param {{ owner: Owner, history: History, closed: AbortSignal }} cluster
    * @param {Pick<ProgressRequest, 'topic' | 'exchange'>} target
    */
-  constructor({ owner, history, closed }, target = {}) {
-    this.#owner = owner
-    this.#history = history
-    this.#closed = closed
+  constructor(cluster, target = {}) {
+    this.#cluster = cluster
     this.#target = target
   }
 
@@ -112,11 +97,11 @@ export class SharedPolls {
 
       const snapshot = this.#poll(requests.some(({ pace }) => pace.isConfirming))
       for (const { resolve } of requests) resolve(snapshot)
-      await snapshot.catch(() => (this.#lastTurns = undefined))
+      await snapshot.catch(() => (this.#last = undefined))
     }
 
     this.#isRunning = false
-    this.#lastLogs = this.#lastTurns = undefined
+    this.#last = undefined
   }
 
   /** Resolves when the most urgent wait wants a poll, or a new wait begins. */
@@ -125,20 +110,19 @@ export class SharedPolls {
     const needsTurn = this.#requests.every(({ pace }) => pace.needsTurn)
     if (pauseMs === 0 && !needsTurn) return
 
+    const { owner, closed } = this.#cluster
     const pause = (this.#pause = new AbortController())
     const end = () => pause.abort()
-    this.#closed.addEventListener('abort', end)
+    closed.addEventListener('abort', end)
 
-    if (this.#lastTurns) {
-      const awaitsTurn = needsTurn && !this.#lastLogs?.hasNewProbes
-      const due = this.#owner.nextTurn(awaitsTurn ? this.#lastTurns : null, pauseMs)
+    const { turns, logs } = this.#last ?? {}
+    if (turns) {
+      const due = owner.nextTurn(needsTurn && !logs?.hasNewProbes ? turns : null, pauseMs)
       due.then(end, () => sleep(RETRY_MS, pause.signal).then(end))
-      await sleep(SILENCE_MS, pause.signal)
-    } else {
-      await sleep(RETRY_MS, pause.signal)
     }
+    await sleep(turns ? SILENCE_MS : RETRY_MS, pause.signal)
 
-    this.#closed.removeEventListener('abort', end)
+    closed.removeEventListener('abort', end)
     this.#pause = undefined
   }
 
@@ -147,36 +131,25 @@ export class SharedPolls {
    * @returns {Promise<Snapshot>}
    */
   async #poll(isConfirming) {
-    const probes = this.#lastLogs?.probes() ?? []
-    const response = await this.#owner.progress({ ...this.#target, probes, readsSockets: isConfirming })
-    const { brokers, queues } = response
+    const { owner, history } = this.#cluster
+    const probes = this.#last?.logs.probes() ?? []
+    const { brokers, queues } = await owner.progress({ ...this.#target, probes, readsSockets: isConfirming })
 
-    const logs = new Logs(brokers, this.#lastLogs)
+    const logs = new Logs(brokers, this.#last?.logs)
     const body = queues && JSON.parse(queues.body)
-    const snapshot = {
-      number: this.#history.polls + 1,
+    const hasTurns = queues ? queues.turns !== undefined : brokers.length > 0
+    const turns = { brokers: Object.fromEntries(brokers.map(({ id, turns }) => [id, turns])), queues: queues?.turns }
+    this.#last = {
+      number: history.polls + 1,
       logs,
       groups: new Groups(brokers, logs),
       unknownTopics: brokers.flatMap(({ unknownTopics }) => unknownTopics),
       brokersUptime: JSON.stringify([logs.newest?.registrations, brokers.map(({ id }) => id).sort()]),
       server: queues?.status === 200 ? body : undefined,
       serverPendingReason: queues?.status === 200 ? undefined : body?.reason,
-      turns: turnsOf(response),
+      turns: hasTurns ? turns : undefined,
     }
-
-    this.#lastLogs = logs
-    this.#lastTurns = snapshot.turns
-    this.#history.note(snapshot)
-    return snapshot
+    history.note(this.#last)
+    return this.#last
   }
-}
-
-/**
- * @param {ProgressResponse} response
- * @returns {Turns | undefined}
- */
-function turnsOf({ brokers, queues }) {
-  const parts = queues ? [...brokers, queues] : brokers
-  if (parts.length === 0 || parts.some(({ turns }) => turns === undefined)) return undefined
-  return { brokers: Object.fromEntries(brokers.map(({ id, turns }) => [id, turns])), queues: queues?.turns }
 }

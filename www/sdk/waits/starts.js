@@ -20,7 +20,9 @@ export function unfinishedWithoutCommit(poll, group, partition) {
   const owner = groups.ownersOf(group, partition).at(0)
   const lagFrom = (/** @type {number} */ offset) => logs.lagOf(log, offset, owner?.clientId)
 
-  const knownStart = history.startOf(group, partition, owner)
+  const key = `${log.topicId} ${log.partition} ${group.name}`
+  const noted = history.starts.get(key)
+  const knownStart = !owner || noted?.memberId === owner.id ? noted : undefined
   if (lagFrom(knownStart?.offset ?? 0) === 0) return undefined
   if (!owner) return 'has no consumer for'
   // A new leader doesn't know which records the old one has sent.
@@ -43,7 +45,7 @@ export function unfinishedWithoutCommit(poll, group, partition) {
   if (peers.idleStart === null)
     return `has no commit and a lag of ${knownStart ? lagFrom(knownStart.offset) : `up to ${lagFrom(0)}`} in`
 
-  history.noteStart(group, partition, { memberId: owner.id, offset: peers.idleStart, leaderEpoch: log.epoch })
+  history.starts.set(key, { memberId: owner.id, offset: peers.idleStart, leaderEpoch: log.epoch })
   return undefined
 }
 

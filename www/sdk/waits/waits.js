@@ -3,13 +3,13 @@
 // The brokers and the queue server answer at different moments, so one poll can miss a message that moves between them.
 // A wait therefore ends only after two polls in a row that find no work, and that report the same log end offsets and
 // queue counters. Those numbers only grow, so there was a moment between the two polls at which everything was
-// finished. `drained` then also allows for messages that have yet to reach a broker (`GracePeriod`).
+// finished. `drained` then also allows for messages that have yet to reach a broker (grace.js).
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
 import { localReaders, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
 import { Findings, blindSpotsText } from './findings.js'
-import { GracePeriod } from './grace.js'
+import { gracePause } from './grace.js'
 import { History } from './history.js'
 import { drainedOptions, waitForOptions } from './options.js'
 import { checkReady } from './ready.js'
@@ -68,7 +68,7 @@ export class Waits {
   }
 
   /**
-   * @param {typeof READY} goal
+   * @param {typeof DRAINED} goal
    * @param {Options} options
    */
   async #wait(goal, options) {
@@ -90,7 +90,7 @@ export class Waits {
   }
 
   /**
-   * @param {typeof READY} goal
+   * @param {typeof DRAINED} goal
    * @param {Options} options
    * @param {(findings: Findings) => void} report is called after each poll
    * @param {AbortSignal} ended
@@ -102,11 +102,9 @@ export class Waits {
     const polls = topic || exchange ? new SharedPolls(this.#cluster, { topic, exchange }) : this.#polls
     const firstOfWait = history.polls + 1
 
-    /**
-     * The state that the latest polls have found, if they found no pending work.
-     * @type {{ state: string, grace: GracePeriod } | undefined}
-     */
-    let lastClean
+    /** @type {Snapshot[]} the latest polls in a row that have found no work, and the same `state` */
+    let clean = []
+    let state = ''
 
     /** @type {Pace} */
     let pace = { pauseMs: 0, needsTurn: false }
@@ -124,19 +122,21 @@ export class Waits {
       const pauseMs = snapshot ? Math.min(Math.max(count - PROMPT_POLLS, 0), PAUSE_MAX_MS) : PAUSE_MAX_MS
       if (!snapshot || findings.pending.length > 0) {
         pace = { pauseMs, needsTurn: !findings.hasLocalWork }
-        lastClean = undefined
+        clean = []
         continue
       }
 
       // No work is pending, but that counts only if the next poll finds the same state.
-      const state = JSON.stringify([snapshot.brokersUptime, snapshot.server?.startedAt, findings.counters])
-      if (state !== lastClean?.state) {
-        pace = { pauseMs: lastClean ? pauseMs : 0, needsTurn: false, isConfirming: hasGrace }
-        lastClean = { state, grace: new GracePeriod(snapshot) }
+      const lastState = state
+      state = JSON.stringify([snapshot.brokersUptime, snapshot.server?.startedAt, findings.counters])
+      if (clean.length === 0 || state !== lastState) {
+        pace = { pauseMs: clean.length > 0 ? pauseMs : 0, needsTurn: false, isConfirming: hasGrace }
+        clean = [snapshot]
         continue
       }
 
-      const graceMs = hasGrace ? lastClean.grace.pauseAfter(snapshot) : undefined
+      clean.push(snapshot)
+      const graceMs = hasGrace ? gracePause(clean) : undefined
       if (graceMs === undefined) return
       pace = { pauseMs: graceMs, needsTurn: false, isConfirming: true }
     }
