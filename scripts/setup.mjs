@@ -1,11 +1,11 @@
 // Installs tools ahead of their use: `node scripts/setup.mjs NAME...`. It is silent if none is missing.
 import { PACKAGES, chromium, firefox } from './lib/browsers.mjs'
-import { Failure, find, say } from './lib/env.mjs'
+import { Failure, find } from './lib/env.mjs'
 import { npmPackages } from './lib/npm.mjs'
 import { main } from './lib/processes.mjs'
 import { rust, rustLinters } from './lib/rust.mjs'
 import { systemPackages } from './lib/system.mjs'
-import { SHELLCHECK, bindgen, geckodriver, kcat, ruff, shellcheck, testRunner, trunk, wasmPack } from './lib/tools.mjs'
+import { SHELLCHECK, bindgen, geckodriver, kcat, shellcheck, testRunner, trunk, wasmPack } from './lib/tools.mjs'
 
 const WINE = {
   name: 'Wine with MinGW',
@@ -20,11 +20,8 @@ const system = () => systemPackages(SHELLCHECK, WINE, ...Object.values(PACKAGES)
 /** Everything for `make test-more`. What may need the user comes before what takes minutes. */
 async function more() {
   await rust()
-  await shellcheck()
   await system()
   for (const install of [rustLinters, npmPackages, chromium, bindgen, testRunner, firefox, trunk]) await install()
-  // The tests list its lints as skipped.
-  await ruff().catch((error) => say(error.message))
 }
 
 /** @type {Record<string, () => Promise<unknown>>} */
@@ -35,7 +32,6 @@ const INSTALLS = {
   chromium,
   geckodriver,
   kcat,
-  ruff,
   shellcheck,
   trunk,
   'wasm-pack': wasmPack,

@@ -1,7 +1,7 @@
 // Adjusts the proxy variables for the programs that the scripts start, each of which reads them by its own rules.
 
 const PROXIES = ['https_proxy', 'HTTPS_PROXY', 'http_proxy', 'HTTP_PROXY', 'all_proxy', 'ALL_PROXY']
-export const LOOPBACK = ['localhost', '127.0.0.1', '::1']
+const LOOPBACK = ['localhost', '127.0.0.1', '::1']
 
 /**
  * curl and Cargo take `proxy:8080` for an HTTP proxy, while npm refuses it.
@@ -10,11 +10,8 @@ export const LOOPBACK = ['localhost', '127.0.0.1', '::1']
 export const withScheme = (proxy) => (proxy.includes('://') ? proxy : `http://${proxy}`)
 
 /** @param {string} [list] a value of NO_PROXY */
-export const hostsIn = (list = '') => list.split(/[,\s]+/).filter(Boolean)
-
-/** @param {string} [list] */
-function withLoopback(list) {
-  const hosts = hostsIn(list)
+export function withLoopback(list = '') {
+  const hosts = list.split(/[,\s]+/).filter(Boolean)
   // Several programs know the asterisk only as the whole list.
   return hosts.includes('*') ? '*' : [...new Set([...hosts, ...LOOPBACK])].join(',')
 }

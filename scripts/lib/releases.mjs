@@ -1,5 +1,4 @@
-// The tools whose versions are pinned, and their archives on GitHub. After a change here, run
-// `node scripts/pin-tools.mjs`.
+// The tools that are downloaded from GitHub, and their archives there.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from './env.mjs'
@@ -25,10 +24,10 @@ const extensionOf = ({ platform }) => (platform === 'win32' ? 'zip' : 'tar.gz')
  * Rust's name for a system. Windows on Arm runs programs for x86-64.
  * @param {System} system
  */
-function tripleOf(system, libc = 'musl') {
+function tripleOf(system) {
   if (system.platform === 'win32') return 'x86_64-pc-windows-msvc'
   if (system.platform === 'darwin') return `${cpuOf(system)}-apple-darwin`
-  return `${cpuOf(system)}-unknown-${system.platform}-${libc}`
+  return `${cpuOf(system)}-unknown-${system.platform}-musl`
 }
 
 /**
@@ -55,28 +54,9 @@ export const RELEASES = {
     bindgenVersion(),
     (version, system) => `${version}/wasm-bindgen-${version}-${tripleOf(system)}.tar.gz`,
   ),
-  trunk: release(
-    'trunk-rs/trunk',
-    '0.21.14',
-    (version, system) => `v${version}/trunk-${tripleOf(system, 'gnu')}.${extensionOf(system)}`,
-  ),
-  wasmPack: release(
-    'wasm-bindgen/wasm-pack',
-    '0.14.0',
-    (version, system) => `v${version}/wasm-pack-v${version}-${tripleOf(system)}.tar.gz`,
-  ),
   geckodriver: release('mozilla/geckodriver', '0.37.1', (version, system) => {
     const name = { win32: 'win', darwin: 'macos' }[system.platform] ?? 'linux'
     const cpu = system.arch === 'arm64' ? '-aarch64' : name === 'macos' ? '' : '64'
     return `v${version}/geckodriver-v${version}-${name}${cpu}.${extensionOf(system)}`
-  }),
-  ruff: release(
-    'astral-sh/ruff',
-    '0.16.9',
-    (version, system) => `${version}/ruff-${tripleOf(system)}.${extensionOf(system)}`,
-  ),
-  shellcheck: release('koalaman/shellcheck', '0.11.0', (version, system) => {
-    const suffix = system.platform === 'win32' ? '' : `.${system.platform}.${cpuOf(system)}`
-    return `v${version}/shellcheck-v${version}${suffix}.${extensionOf(system)}`
   }),
 }

@@ -9,7 +9,7 @@ import { npmPackages } from './npm.mjs'
 import { run, runQuietly } from './processes.mjs'
 import { rustLinters } from './rust.mjs'
 import { systemPackages } from './system.mjs'
-import { kcat, ruff, shellcheck, testRunner, trunk, wasmPack } from './tools.mjs'
+import { kcat, shellcheck, testRunner, trunk, wasmPack } from './tools.mjs'
 
 /** The wasm that `npm test` runs. With `release`, it also runs all Rust tests, and the tier `ci` can use its build. */
 export const PROFILE = process.env.TABMQ_TEST_PROFILE || 'quick'
@@ -105,8 +105,7 @@ export const STEPS = {
     for (const project of projects) await node('node_modules/typescript/bin/tsc', '--project', project)
   },
   async python() {
-    const linter = await ruff().catch((error) => say(error.message))
-    if (linter) await run([linter, 'check', '--quiet', '--no-cache', '--config', 'ruff.toml', '.'])
+    if (find('ruff')) await run(['ruff', 'check', '--quiet', '--no-cache', '--config', 'ruff.toml', '.'])
     else skip('the lints of Python (ruff is missing)')
   },
   go: async () => (find('go') ? run(['scripts/unix/go-vet.sh']) : skip('the lints of Go (go is missing)')),

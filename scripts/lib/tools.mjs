@@ -1,11 +1,11 @@
-// Installs the tools that are no npm packages: a prebuilt one if it can be fetched, and otherwise from its source.
-import { mkdir, symlink, writeFile } from 'node:fs/promises'
+// Installs the tools that are no npm packages. wasm-bindgen and geckodriver are downloaded if that is possible, and
+// otherwise compiled.
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readChecksums } from './checksums.mjs'
 import { downloadPrograms } from './download.mjs'
-import { BIN, CACHE, EXE, Failure, IS_WINDOWS, find, findAll, say, versionOf } from './env.mjs'
+import { BIN, CACHE, EXE, Failure, find, findAll, say, versionOf } from './env.mjs'
 import { locked, move, remove } from './files.mjs'
-import { exitCodeOf, run } from './processes.mjs'
+import { run } from './processes.mjs'
 import { RELEASES } from './releases.mjs'
 import { systemPackages } from './system.mjs'
 
@@ -49,46 +49,9 @@ async function install(names, version, sources, lock = join(BIN, names[0])) {
  */
 function fromGitHub(release, names = [release.name]) {
   return async () => {
-    const url = release.archive(process)
-    const checksum = (await readChecksums()).get(url)
     say(`fetching ${names[0]}`)
-    await downloadPrograms(url, names, checksum)
+    await downloadPrograms(release.archive(process), names)
   }
-}
-
-/**
- * @param {string} name
- * @param {string} version
- * @returns {Source}
- */
-const fromConda = (name, version) => async () => {
-  if (IS_WINDOWS || !find('micromamba')) return
-  const prefix = join(CACHE, 'conda', name)
-  const create = ['create', '-qy', '-p', prefix, '-c', 'conda-forge', '--override-channels', `${name}=${version}`]
-  if ((await exitCodeOf(['micromamba', ...create], { stdio: 'ignore' })) !== 0) return
-  await remove(join(BIN, name))
-  await symlink(join(prefix, 'bin', name), join(BIN, name))
-}
-
-/**
- * For a tool whose wheel holds a native program. pip refuses a wheel whose checksum is not pinned.
- * @param {string} name
- * @param {string} version
- * @returns {Source}
- */
-const fromPyPI = (name, version) => async () => {
-  if (!find('python3')) return
-  const folder = join(CACHE, 'pip')
-  const requirements = join(folder, 'requirements.txt')
-  const wheels = [...(await readChecksums())].filter(([file]) => file.startsWith(`${name}-${version}-`))
-  const hashes = wheels.map(([, checksum]) => ` --hash=sha256:${checksum}`).join('')
-  await mkdir(folder, { recursive: true })
-  await writeFile(requirements, `${name}==${version}${hashes}\n`)
-
-  const pip = ['python3', '-m', 'pip', 'install', '--retries=1', '--only-binary=:all:', '--target', folder]
-  if ((await exitCodeOf([...pip, '--require-hashes', '-r', requirements], { stdio: 'ignore' })) === 0)
-    await move(join(folder, 'bin', name + EXE), join(BIN, name + EXE))
-  await remove(folder)
 }
 
 /**
@@ -98,7 +61,7 @@ const fromPyPI = (name, version) => async () => {
  * @returns {Source}
  */
 const fromCrates = (name, version, flags) => () => {
-  say(`compiling ${name} ${version} instead (several minutes)`)
+  say(`compiling ${name} ${version} (several minutes)`)
   return run(['cargo', 'install', '--quiet', '--locked', '--force', '--root', CACHE, `${name}@${version}`, ...flags], {
     what: `compiling ${name}`,
     env: {
@@ -114,14 +77,11 @@ const fromCrates = (name, version, flags) => () => {
 }
 
 /**
- * A tool that has releases on GitHub and a crate of its name.
- * @param {Release} release
+ * @param {string} name of a program and its crate
+ * @param {string} version
  * @param {string[]} [flags] for `cargo install`
  */
-function rustTool(release, flags = []) {
-  const { name, version } = release
-  return install([name], version, [fromGitHub(release), fromConda(name, version), fromCrates(name, version, flags)])
-}
+const crate = (name, version, flags = []) => install([name], version, [fromCrates(name, version, flags)])
 
 const BINDGEN = ['wasm-bindgen', 'tabmq-bindgen']
 const TEST_RUNNER = ['wasm-bindgen-test-runner']
@@ -154,14 +114,12 @@ function bindgenTool(names, flags) {
 export const bindgen = () => bindgenTool(BINDGEN, [])
 export const testRunner = () => bindgenTool(TEST_RUNNER, ['--features=test-runner'])
 
-export const trunk = () => rustTool(RELEASES.trunk, ['--no-default-features', '--features=rustls'])
-export const wasmPack = () => rustTool(RELEASES.wasmPack)
-export const geckodriver = () => rustTool(RELEASES.geckodriver)
+export const trunk = () => crate('trunk', '0.21.14', ['--no-default-features', '--features=rustls'])
+export const wasmPack = () => crate('wasm-pack', '0.14.0')
 
-/** Another version would have other rules. */
-export function ruff() {
-  const { name, version } = RELEASES.ruff
-  return install([name], version, [fromPyPI(name, version), fromConda(name, version), fromGitHub(RELEASES.ruff)])
+export function geckodriver() {
+  const { name, version } = RELEASES.geckodriver
+  return install([name], version, [fromGitHub(RELEASES.geckodriver), fromCrates(name, version, [])])
 }
 
 /** @type {import('./system.mjs').Package} */
@@ -172,12 +130,6 @@ export const SHELLCHECK = {
   brew: 'shellcheck',
 }
 
-/** Any version will do. */
-export async function shellcheck() {
-  if (SHELLCHECK.isInstalled()) return
-  const { version } = RELEASES.shellcheck
-  const sources = [fromGitHub(RELEASES.shellcheck), fromConda('shellcheck', version)]
-  await install(['shellcheck'], version, sources).catch(() => systemPackages(SHELLCHECK))
-}
+export const shellcheck = () => systemPackages(SHELLCHECK)
 
 export const kcat = () => systemPackages({ name: 'kcat', isInstalled: () => find('kcat'), apt: 'kcat', brew: 'kcat' })

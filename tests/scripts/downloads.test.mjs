@@ -1,11 +1,7 @@
 // The set-up's downloads for each system and processor, from a mock server.
 import assert from 'node:assert/strict'
-import { createHash } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { readChecksums } from '../../scripts/lib/checksums.mjs'
-import { RELEASES } from '../../scripts/lib/releases.mjs'
 import {
   BINDGEN,
   GOOGLE,
@@ -26,13 +22,13 @@ const withVersionResource = (major) =>
   ])
 
 const SYSTEMS = {
-  // wasm-bindgen, Trunk, geckodriver, chromedriver, msedgedriver and its list of versions
-  'linux x64': 'x86_64-unknown-linux-musl x86_64-unknown-linux-gnu.tar.gz linux64.tar.gz linux64 linux64 LINUX',
-  'linux arm64': 'aarch64-unknown-linux-musl aarch64-unknown-linux-gnu.tar.gz linux-aarch64.tar.gz',
-  'darwin x64': 'x86_64-apple-darwin x86_64-apple-darwin.tar.gz macos.tar.gz mac-x64 mac64 MACOS',
-  'darwin arm64': 'aarch64-apple-darwin aarch64-apple-darwin.tar.gz macos-aarch64.tar.gz mac-arm64 mac64_m1 MACOS',
-  'win32 x64': 'x86_64-pc-windows-msvc x86_64-pc-windows-msvc.zip win64.zip win64 win64 WINDOWS',
-  'win32 arm64': 'x86_64-pc-windows-msvc x86_64-pc-windows-msvc.zip win-aarch64.zip win64 arm64 WINDOWS',
+  // wasm-bindgen, geckodriver, chromedriver, msedgedriver and its list of versions
+  'linux x64': 'x86_64-unknown-linux-musl linux64.tar.gz linux64 linux64 LINUX',
+  'linux arm64': 'aarch64-unknown-linux-musl linux-aarch64.tar.gz',
+  'darwin x64': 'x86_64-apple-darwin macos.tar.gz mac-x64 mac64 MACOS',
+  'darwin arm64': 'aarch64-apple-darwin macos-aarch64.tar.gz mac-arm64 mac64_m1 MACOS',
+  'win32 x64': 'x86_64-pc-windows-msvc win64.zip win64 win64 WINDOWS',
+  'win32 arm64': 'x86_64-pc-windows-msvc win-aarch64.zip win64 arm64 WINDOWS',
 }
 const BROWSERS = {
   linux: ['path/google-chrome', 'path/microsoft-edge'],
@@ -41,7 +37,7 @@ const BROWSERS = {
 }
 
 for (const [system, row] of Object.entries(SYSTEMS)) {
-  const [bindgen, trunk, gecko, chrome, edge, edgeList] = row.split(' ')
+  const [bindgen, gecko, chrome, edge, edgeList] = row.split(' ')
 
   test(`${system}: the tools are downloaded, once`, { skip }, async (t) => {
     const { files, asked, exe, setUp, tarOf, tools } = await computer(t, system)
@@ -54,19 +50,14 @@ for (const [system, row] of Object.entries(SYSTEMS)) {
         BINDGEN,
       ),
       // As GitHub does.
-      [`/github.com/trunk-rs/trunk/releases/download/v0.21.14/trunk-${trunk}`]: (response) =>
+      [`/github.com/mozilla/geckodriver/releases/download/v0.37.1/geckodriver-v0.37.1-${gecko}`]: (response) =>
         response.writeHead(302, { location: '/asset' }).end(),
-      '/asset': await archiveOf(trunk, `trunk${exe}`, '0.21.14'),
-      [`/github.com/mozilla/geckodriver/releases/download/v0.37.1/geckodriver-v0.37.1-${gecko}`]: await archiveOf(
-        gecko,
-        `geckodriver${exe}`,
-        '0.37.1',
-      ),
+      '/asset': await archiveOf(gecko, `geckodriver${exe}`, '0.37.1'),
     })
-    const { code, stderr } = await setUp('bindgen trunk geckodriver')
+    const { code, stderr } = await setUp('bindgen geckodriver')
     assert.equal(code, 0, stderr)
-    assert.deepEqual(tools(), [`geckodriver${exe}`, `trunk${exe}`, ...programs].sort())
-    assert.deepEqual(await setUp('bindgen trunk geckodriver'), { code: 0, stderr: '' })
+    assert.deepEqual(tools(), [`geckodriver${exe}`, ...programs].sort())
+    assert.deepEqual(await setUp('bindgen geckodriver'), { code: 0, stderr: '' })
     assert.deepEqual(asked, Object.keys(files))
   })
 
@@ -104,9 +95,11 @@ test('an interrupted or damaged download leaves no program, and a later one succ
   const zip = zipOf('chromedriver-linux64/chromedriver', VERSION)
   let interruptions = Infinity
   const interrupted = (response) => {
-    response.writeHead(200, { 'content-length': zip.length })
-    if (interruptions-- > 0) response.write(zip.subarray(0, 50), () => response.destroy())
-    else response.end(zip)
+    const from = Number(/\d+/.exec(response.req.headers.range ?? '0')[0])
+    const range = from > 0 && { 'content-range': `bytes ${from}-${zip.length - 1}/${zip.length}` }
+    response.writeHead(range ? 206 : 200, { 'content-length': zip.length - from, ...range })
+    if (interruptions-- > 0) response.write(zip.subarray(from, from + 20), () => response.destroy())
+    else response.end(zip.subarray(from))
   }
   for (const [answer, reason] of /** @type {const} */ ([
     [interrupted, /linux64\.zip can't be downloaded/],
@@ -153,36 +146,6 @@ test('a mirror without a scheme is named by its variable', { skip }, async (t) =
   const { stderr } = await setUp('chromium', { TABMQ_MIRROR: `localhost:${port}` })
 
   assert.match(stderr, /TABMQ_MIRROR must be a URL/)
-})
-
-test('a tool is installed only if its archive has the pinned checksum', { skip }, async (t) => {
-  const { home, files, runScript, setUp, tarOf, tools } = await computer(t)
-  const url = RELEASES.trunk.archive({ platform: 'linux', arch: 'x64' })
-  const path = url.slice('https:/'.length)
-  const original = await tarOf(['trunk'], RELEASES.trunk.version)
-  const pinned = () => readFile(join(home, 'checksums.txt'), 'utf8')
-
-  files[path] = original
-  const pinning = await runScript('pin-tools.mjs', 'archives')
-  assert.equal(pinning.code, 1, 'the server lacks the other archives')
-  const list = await pinned()
-  assert.ok(list.endsWith(`\n${createHash('sha256').update(original).digest('hex')}  ${url}\n`), list)
-
-  files[path] = await tarOf(['other/trunk'], RELEASES.trunk.version)
-  await runScript('pin-tools.mjs', 'archives')
-  assert.equal(await pinned(), list)
-  assert.match((await setUp('trunk')).stderr, /gnu\.tar\.gz is not installed, because its checksum/)
-  assert.deepEqual(tools(), [])
-
-  files[path] = original
-  assert.deepEqual(await setUp('trunk'), { code: 0, stderr: 'tabmq: fetching trunk\n' })
-  assert.deepEqual(tools(), ['trunk'])
-})
-
-test("the pinned wheels are those of ruff's version", async () => {
-  const wheels = [...(await readChecksums()).keys()].filter((name) => name.endsWith('.whl'))
-  const versions = new Set(wheels.map((name) => name.split('-')[1]))
-  assert.deepEqual([...versions], [RELEASES.ruff.version], 'run node scripts/pin-tools.mjs')
 })
 
 test('two commands at once download a driver once', { skip }, async (t) => {

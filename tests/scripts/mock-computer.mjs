@@ -51,9 +51,7 @@ export async function computer(t, system = 'linux x64') {
     TEMP: home,
     TABMQ_MIRROR: `http://127.0.0.1:${port}`,
     TABMQ_NPM_READY: '1',
-    TABMQ_CHECKSUMS: join(home, 'checksums.txt'),
   }
-  await writeFile(env.TABMQ_CHECKSUMS, '')
   async function install(path, bytes) {
     await mkdir(dirname(join(home, path)), { recursive: true })
     await writeFile(join(home, path), bytes, { mode: 0o755 })
@@ -74,7 +72,6 @@ export async function computer(t, system = 'linux x64') {
     files,
     asked,
     install,
-    runScript,
     exe: platform === 'win32' ? '.exe' : '',
     tools: () => (existsSync(bin) ? readdirSync(bin).sort() : []),
     async tarOf(paths, version) {
