@@ -10,9 +10,11 @@ import { queueAccess } from '../../../../www/sdk/node/access.js'
 import { checkUnused } from '../../../../www/sdk/node/ports/bind.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { defer, fetchRequest, kafkajs, open, sendTo, socketTo, tabmq, until } from '../../../support/node.mjs'
-import { client, takenPort } from '../ports/queue-tools.mjs'
+import { client, takenPort } from '../../../support/queue-ports.mjs'
 import { GETS_IN, askingAt, call, hex, start } from './access-tools.mjs'
-import { folderWith, kafka, withServices } from './tools.mjs'
+import { folderWith } from '../../../support/folders.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { withServices } from './tools.mjs'
 
 /** It stands for an address that other machines reach. Only Linux has it without a setup. */
 const OUTSIDE = '127.0.0.2'

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { createPrivateKey } from 'node:crypto'
 import { test } from 'node:test'
 import { certificate } from '../../../support/certificates.mjs'
-import { kafka, planned, withServices } from './tools.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { planned, withServices } from './tools.mjs'
 
 const LISTENERS = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:9092' }
 const CP = 'confluentinc/cp-kafka:7.8.0'
@@ -268,9 +269,9 @@ test("RabbitMQ's ports, user and definitions are found in each usual place", (t)
 })
 
 test("ActiveMQ's and Artemis's ports and users are found", (t) => {
-  const xml = `<transportConnector name="s" uri="stomp+nio://0.0.0.0:7?a=1&amp;b=2"/>
+  const xml = `<broker><transportConnector name="s" uri="stomp+nio://0.0.0.0:7?a=1&amp;b=2"/>
     <transportConnector uri="amqp://0.0.0.0:8"/> <transportConnector uri="mqtt://0.0.0.0:9"/>
-    <!-- <authenticationUser username="old" password="0"/> --> <authenticationUser username="a" password="1"/>`
+    <!-- <authenticationUser username="old" password="0"/> --> <authenticationUser username="a" password="1"/></broker>`
   const login = { ARTEMIS_USER: 'b', ARTEMIS_PASSWORD: '2' }
   const artemis = { image: 'apache/activemq-artemis', ports: ['1:61616'] }
   for (const [mq, ports, skipped = []] of /** @type {[object, object, number[]?][]} */ ([
@@ -302,7 +303,7 @@ test("ActiveMQ's and Artemis's ports and users are found", (t) => {
   }
 })
 
-test("ActiveMQ's port for AMQP 1.0 takes no other port's place, and needs a connector if the XML lists any", (t) => {
+test("ActiveMQ's port for AMQP 1.0 follows the XML, and needs a connector if the XML lists any", (t) => {
   const mq = { image: 'apache/activemq-artemis', ports: ['2:5672', '1:61616'], volumes: ['.:/opt/conf'] }
   function kinds(...uris) {
     const xml = `<core>${uris.map((uri) => `<acceptor name="a">tcp://0.0.0.0:${uri}</acceptor>`).join('')}</core>`
@@ -310,6 +311,7 @@ test("ActiveMQ's port for AMQP 1.0 takes no other port's place, and needs a conn
     return ports.map(({ addresses }) => Object.keys(addresses).join())
   }
   assert.deepEqual(kinds(), ['activemqAmqp,openwire'])
-  assert.deepEqual(kinds('61616?protocols=AMQP'), ['openwire'])
+  assert.deepEqual(kinds('61616?protocols=AMQP'), ['activemqAmqp'])
+  assert.deepEqual(kinds('${port}'), ['openwire'])
   assert.deepEqual(kinds('5672?protocols=AMQP', '61616?sslEnabled=true'), ['openwire', 'activemqAmqp'])
 })

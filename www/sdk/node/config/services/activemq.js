@@ -1,9 +1,11 @@
 // An ActiveMQ Classic or Artemis service: its ports and its users.
-import { posix } from 'node:path'
+import { Properties } from 'properties-file/parser'
 import { closingGaps } from '../../access.js'
+import { mountedPaths, withTag, xmlOf } from './activemq-xml.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
+/** @typedef {import('./activemq-xml.js').Element} Element */
 /** @typedef {import('./queue-service.js').PortName} PortName */
 
 const MQTT = 'MQTT is not supported'
@@ -31,6 +33,8 @@ const SCHEMES = {
   ws: 'stompWs',
   wss: 'stompWs',
 }
+/** A connector's scheme, address and port. */
+const URI = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/
 /** The variables for a user and its password in the common images. */
 const LOGINS = [
   ['ACTIVEMQ_CONNECTION_USER', 'ACTIVEMQ_CONNECTION_PASSWORD'],
@@ -61,8 +65,7 @@ const IGNORED_ELEMENTS = [
  */
 export function activemqService(service, isArtemis, isExposed) {
   const { name, files } = service
-  const read = (/** @type {RegExp} */ pattern) => mountedTexts(service, pattern)
-  const xml = xmlOf(service)
+  const { elements: xml, failures } = xmlOf(service)
 
   const served = connectorsIn(xml)
   const { ports, skippedPorts, warnings } = portsOf(service, served, UNSUPPORTED, [...served.keys()])
@@ -70,11 +73,11 @@ export function activemqService(service, isArtemis, isExposed) {
     warnings.push(
       `the main port of ${name} speaks only OpenWire here, so Artemis's Core clients can't use it, and AMQP 1.0 clients need its port 5672`,
     )
-  const ignored = IGNORED_ELEMENTS.filter((tag) => elementsIn(xml, tag).length > 0)
+  const ignored = IGNORED_ELEMENTS.filter((tag) => withTag(xml, tag).length > 0)
   if (ignored.length > 0)
     warnings.push(`these elements in the XML of ${name} have no effect here: ${ignored.join(', ')}`)
 
-  const { users, doubt } = usersOf(service, xml, read)
+  const { users, doubt } = usersOf(service, xml)
   // Docker fills a named volume from the image.
   const isMissing = (/** @type {string} */ path) =>
     path.endsWith('/conf') ? files.locate(path).source && !files.filesIn(path).length : !files.has(path)
@@ -89,30 +92,31 @@ export function activemqService(service, isArtemis, isExposed) {
   for (const { unmet } of gaps.length === 0 ? ports : [])
     unmet?.push(...missingConfigs.map((cause) => /** @type {const} */ ({ need: 'login', cause })))
 
-  const doubts = [...service.doubts, ...gaps, ...missing(LOGIN_FILES), ...(doubt ? [doubt] : [])]
+  const doubts = [...service.doubts, ...failures, ...gaps, ...missing(LOGIN_FILES), ...(doubt ? [doubt] : [])]
   const login = users || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined
   return { name, isJms: true, ports, definitions: [], login, doubts, users, skippedPorts, warnings }
 }
 
 /**
  * ActiveMQ's connectors, or Artemis's acceptors.
- * @param {string} xml
+ * @param {Element[]} xml
  */
 function connectorsIn(xml) {
   const uris = [
-    ...elementsIn(xml, 'transportConnector').map(({ uri = '' }) => uri),
-    ...[...xml.matchAll(/<acceptor\s[^<>]*>([^<]*)/g)].map(([, uri]) => uri.trim()),
+    ...withTag(xml, 'transportConnector').map(({ attributes }) => attributes.uri ?? ''),
+    ...withTag(xml, 'acceptor').map(({ text }) => text.trim()),
   ]
   const hasTls = (/** @type {string} */ uri) => /^[\w+]*(ssl|wss)|sslEnabled=true/.test(uri)
-  // The usual ports must not offer a way around TLS.
-  const defaultUris = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
+  // The usual ports stand in for those that the XML doesn't name, but must not offer a way around TLS.
+  const namesPorts = uris.length > 0 && uris.every((uri) => URI.test(uri))
+  const defaultUris = namesPorts || uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
   // A file may keep all its connectors local, so it gets none for AMQP that it doesn't list.
   if (uris.length === 0) defaultUris.push('amqp://:5672')
 
   /** @type {Map<number, import('./queue-service.js').ServicePort>} */
   const served = new Map()
   for (const uri of [...defaultUris, ...uris]) {
-    const [, scheme, address, port] = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/.exec(uri) ?? []
+    const [, scheme, address, port] = URI.exec(uri) ?? []
     const [, protocols = 'OPENWIRE'] = /protocols=([\w,]+)/.exec(uri) ?? []
     if (!Object.hasOwn(SCHEMES, scheme) || !/OPENWIRE|STOMP|AMQP/.test(protocols)) continue
     const unmet = [noCertificate("tabmq does not read ActiveMQ's keystores")]
@@ -122,8 +126,6 @@ function connectorsIn(xml) {
       : protocols.includes('STOMP')
         ? 'stomp'
         : 'activemqAmqp'
-    // Programs written for earlier releases of tabmq expect the default ports to keep their protocols.
-    if (kind === 'activemqAmqp' && served.has(Number(port))) continue
     served.set(Number(port), { kind, address, secure: hasTls(uri) ? { unmet } : undefined })
   }
   return served
@@ -133,38 +135,43 @@ function connectorsIn(xml) {
  * Returns the service's users, or a `doubt`: the reason why tabmq can't tell who they are. Returns neither if anybody
  * may connect.
  * @param {Service} service
- * @param {string} xml
- * @param {(path: RegExp) => string[]} read
+ * @param {Element[]} xml
  * @returns {{ users?: Record<string, string>, doubt?: string }}
  */
-function usersOf({ env, files }, xml, read) {
+function usersOf(service, xml) {
+  const { env, files } = service
+  const read = (/** @type {RegExp} */ pattern) =>
+    mountedPaths(service, pattern).flatMap((path) => files.read(path) || [])
+  const has = (/** @type {string} */ tag) => withTag(xml, tag).length > 0
   const isOn = (/** @type {string} */ variable) => /^(true|yes)$/i.test(env.get(variable) ?? '')
-  if (['ANONYMOUS_LOGIN', 'DISABLE_SECURITY'].some(isOn) || /<security-enabled>\s*false/.test(xml)) return {}
-  if (/anonymousAccessAllowed=.true/.test(xml))
-    return xml.includes('<authorizationPlugin') ? { doubt: "tabmq can't limit what its anonymous clients do" } : {}
+  const isSecurityOff = withTag(xml, 'security-enabled').some(({ text }) => text.trim() === 'false')
+  if (['ANONYMOUS_LOGIN', 'DISABLE_SECURITY'].some(isOn) || isSecurityOff) return {}
+  if (xml.some(({ attributes }) => attributes.anonymousAccessAllowed === 'true'))
+    return has('authorizationPlugin') ? { doubt: "tabmq can't limit what its anonymous clients do" } : {}
 
-  const [, plugin] = /<(\w+AuthenticationPlugin|authenticationUser|security-enabled)\b/.exec(xml) ?? []
+  const plugin = xml.find(({ tag }) => /AuthenticationPlugin$|^(authenticationUser|security-enabled)$/.test(tag))?.tag
   const artemisUserFiles = read(/\/artemis-users\.properties$/)
-  const hasJaas = xml.includes('<jaasAuthenticationPlugin')
+  const hasJaas = has('jaasAuthenticationPlugin')
   const modules =
-    hasJaas || !xml.includes('<broker')
+    hasJaas || !has('broker')
       ? read(/\/login\.config$/)
           .join()
           .match(/\b\w+LoginModule/g)
       : []
+  const names = xml.flatMap(({ tag, attributes }) => [tag, ...Object.values(attributes)]).join()
   const unsupportedPlugin =
-    /\b(jaas(Certificate|Dual)\w+|[sS]hiroPlugin)/.exec(xml)?.[0] ??
-    elementsIn(xml, 'bean').find((bean) => /auth|security/i.test(bean.class ?? ''))?.class ??
+    /\b(jaas(Certificate|Dual)\w+|[sS]hiroPlugin)/.exec(names)?.[0] ??
+    withTag(xml, 'bean').find(({ attributes }) => /auth|security/i.test(attributes.class ?? ''))?.attributes.class ??
     modules?.find((module) => !/^(Properties|Guest)/.test(module))
   if (unsupportedPlugin) return { doubt: `tabmq has no ${unsupportedPlugin}` }
 
   const valueOf = (/** @type {string} */ variable) =>
     env.has(`${variable}_FILE`) ? (files.read(env.get(`${variable}_FILE`) ?? '')?.trim() ?? '') : env.get(variable)
-  const usersText = [...artemisUserFiles, ...(hasJaas ? read(/\/users\.properties$/) : [])].join('\n')
+  const userFiles = [...artemisUserFiles, ...(hasJaas ? read(/\/users\.properties$/) : [])]
   const logins = [
-    ...[...usersText.matchAll(/^[ \t]*([\w.@-]+)[ \t]*[=:][ \t]*([^\\\r\n]*)$/gm)].map((match) => match.slice(1)),
+    ...userFiles.flatMap((text) => Object.entries(new Properties(text).toObject())),
     ...LOGINS.map((variables) => variables.map(valueOf)),
-    ...elementsIn(xml, 'authenticationUser').map(({ username, password }) => [username, password]),
+    ...withTag(xml, 'authenticationUser').map(({ attributes }) => [attributes.username, attributes.password]),
   ]
   // ActiveMQ fills in ${…} from files of the image, and ENC(…) is encrypted or hashed.
   const readableLogins = logins.filter((login) => login.every((text) => text && !/\$\{|^ENC\(/.test(text)))
@@ -181,42 +188,3 @@ function usersOf({ env, files }, xml, read) {
     ? { doubt: `its ${loginSetting} asks for a login, but tabmq finds no user with a readable password` }
     : {}
 }
-
-/**
- * Returns the attributes of each element with this tag.
- * @param {string} xml
- * @param {string} tag
- * @returns {Record<string, string | undefined>[]}
- */
-export const elementsIn = (xml, tag) =>
-  [...xml.matchAll(new RegExp(`<${tag}\\b([^<>]*)`, 'g'))].map(([, attributes]) =>
-    Object.fromEntries(
-      [...attributes.matchAll(/\s(\w+)\s*=\s*(["'])(.*?)\2/gs)].map(([, name, , value]) => [
-        name,
-        value.replaceAll('&amp;', '&'),
-      ]),
-    ),
-  )
-
-/**
- * The contents of the mounted files whose paths match.
- * @param {Service} service
- * @param {RegExp} pattern
- */
-const mountedTexts = ({ files }, pattern) =>
-  files.targets
-    .flatMap((target) => [
-      target,
-      ...['.', 'conf', 'etc'].flatMap((folder) => files.filesIn(posix.join(target, folder))),
-    ])
-    .flatMap((path) => (pattern.test(path) && files.read(path)) || [])
-
-/**
- * The broker's mounted XML files as one text, without comments and prefixes.
- * @param {Service} service
- */
-export const xmlOf = (service) =>
-  mountedTexts(service, /\.xml$/)
-    .filter((text) => /<(\w+:)?(broker|core|transportConnector|authenticationUser)\b/.test(text))
-    .map((text) => text.replace(/<!--.*?(-->|$)/gs, '').replace(/<\w+:/g, '<'))
-    .join('\n')

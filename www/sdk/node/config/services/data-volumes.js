@@ -1,6 +1,6 @@
 // Finds the volumes in which the brokers of a compose file keep their data, and the folders of a server.properties.
 import { posix, resolve } from 'node:path'
-import { elementsIn, xmlOf } from './activemq.js'
+import { withTag, xmlOf } from './activemq-xml.js'
 import { byName, kafkaConfigs } from './kafka-configs.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -80,11 +80,11 @@ export function logFoldersOf(configs) {
  */
 function dataPathsOf(service, role) {
   const config = role === 'kafka' ? byName(kafkaConfigs(service)) : {}
-  const stores = role === 'activemq' ? elementsIn(xmlOf(service), 'kahaDB') : []
+  const stores = role === 'activemq' ? withTag(xmlOf(service).elements, 'kahaDB') : []
   return [
     ...PATHS_OF_IMAGES.flatMap(([image, path]) => (service.images.some((one) => image.test(one)) ? path : [])),
     ...(config['log.dirs'] ?? config['log.dir'] ?? '').split(',').map((path) => path.trim()),
     ...VARIABLES.map((name) => service.env.get(name) ?? ''),
-    ...stores.map(({ directory = '' }) => directory),
+    ...stores.map(({ attributes }) => attributes.directory ?? ''),
   ].filter((path) => path.startsWith('/'))
 }

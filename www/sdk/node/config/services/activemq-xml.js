@@ -1,0 +1,69 @@
+// The mounted files of an ActiveMQ Classic or Artemis service, and the elements of its XML.
+import { posix } from 'node:path'
+import { XmlElement, XmlText, parseXml } from '@rgrove/parse-xml'
+
+/**
+ * @typedef {import('../compose/service.js').Service} Service
+ *
+ * @typedef {object} Element
+ * @property {string} tag without its namespace's prefix
+ * @property {Record<string, string | undefined>} attributes
+ * @property {string} text
+ */
+
+/** A file without any of these, such as jetty.xml, does not configure the broker. */
+const BROKER_TAGS = /^(broker|core|transportConnectors?|authenticationUser)$/
+
+/**
+ * The paths in the container of the mounted files that match.
+ * @param {Service} service
+ * @param {RegExp} pattern
+ */
+export function mountedPaths({ files }, pattern) {
+  const paths = files.targets.flatMap((target) => [
+    target,
+    ...['.', 'conf', 'etc'].flatMap((folder) => files.filesIn(posix.join(target, folder))),
+  ])
+  return [...new Set(paths)].filter((path) => pattern.test(path) && files.has(path))
+}
+
+/**
+ * The elements of the broker's XML files in their order, and a clause for each file that can't be parsed.
+ * @param {Service} service
+ */
+export function xmlOf(service) {
+  /** @type {string[]} */
+  const failures = []
+  const elements = mountedPaths(service, /\.xml$/).flatMap((path) => {
+    try {
+      const ofFile = elementsBelow(parseXml(service.files.read(path) ?? ''), [])
+      return ofFile.some(({ tag }) => BROKER_TAGS.test(tag)) ? ofFile : []
+    } catch (error) {
+      // The parser's message quotes the file, which has passwords.
+      const cause = error.name === 'XmlError' ? `line ${error.line} is not well-formed XML` : error.message
+      failures.push(`its mounted ${path} can't be read (${cause})`)
+      return []
+    }
+  })
+  return { elements, failures }
+}
+
+/**
+ * @param {import('@rgrove/parse-xml').XmlDocument | XmlElement} parent
+ * @param {Element[]} found gets the elements
+ */
+function elementsBelow(parent, found) {
+  for (const child of parent.children) {
+    if (!(child instanceof XmlElement)) continue
+    const text = child.children.map((node) => (node instanceof XmlText ? node.text : '')).join('')
+    found.push({ tag: child.name.replace(/.*:/, ''), attributes: child.attributes, text })
+    elementsBelow(child, found)
+  }
+  return found
+}
+
+/**
+ * @param {Element[]} elements
+ * @param {string} tag
+ */
+export const withTag = (elements, tag) => elements.filter((element) => element.tag === tag)
