@@ -179,11 +179,12 @@ async function writePage() {
 /**
  * Writes a `WorkerScript` and its file.
  * @param {string} name
+ * @param {string} source in www/
  * @param {Plugin[]} plugins
  * @param {Uint8Array} [input]
  */
-async function writeWorker(name, plugins, input) {
-  const text = `${await bundle(`js/${name}/worker.js`, { format: 'iife', plugins })}postMessage('loaded')\n`
+async function writeWorker(name, source, plugins, input) {
+  const text = `${await bundle(source, { format: 'iife', plugins })}postMessage('loaded')\n`
   await write(`ui/js/${name}-worker.js`, text.padEnd(ASSET_BYTES_MIN))
   const file = `export const file = () => new URL('./${name}-worker.js', import.meta.url)\n`
   await write(`ui/js/${name}.js`, file + packed('script', text) + (input ? packed('input', input) : ''))
@@ -194,7 +195,7 @@ async function writeCourse() {
     resolving(/\/lab\/lab\.js$/, () => ({ path: join(root, 'scripts/packed-lab.js') })),
     resolving(/^part:glue$/, () => ({ path: join(site, 'lab/lab.js') })),
   ]
-  await writeWorker('lab', plugins, await readFile(join(site, 'lab/lab_bg.wasm')))
+  await writeWorker('lab', 'js/lab/worker.js', plugins, await readFile(join(site, 'lab/lab_bg.wasm')))
   /** @type {Record<string, string>} */
   const lessons = {}
   for (const name of (await readdir(join(www, 'lessons'))).sort())
@@ -250,4 +251,11 @@ async function writeEntries() {
   await write('ui/index.html', html.replace(/^.*<link rel="(help|stylesheet|preload)".*\n/gm, ''))
 }
 
-await Promise.all([writePage(), writeWorker('work', [glue]), writeCourse(), writeSandbox(), writeEntries()])
+await Promise.all([
+  writePage(),
+  writeWorker('work', 'js/work/worker.js', [glue]),
+  writeWorker('check', 'js/views/schemas/check-worker.js', []),
+  writeCourse(),
+  writeSandbox(),
+  writeEntries(),
+])

@@ -24,7 +24,13 @@ const www = join(root, 'www')
 const MAIN = 'www/js/main.js'
 const FIRST_VIEW = 'www/js/views/play/play.js'
 /** What workers load by URL. Each is one file. */
-const WORKERS = ['js/work/worker.js', 'js/lab/worker.js', 'js/views/code/sandbox.js', 'js/views/code/queues/clients.js']
+const WORKERS = [
+  'js/work/worker.js',
+  'js/lab/worker.js',
+  'js/views/schemas/check-worker.js',
+  'js/views/code/sandbox.js',
+  'js/views/code/queues/clients.js',
+]
 /**
  * Tests, benchmarks and pending-sdk.js import these from a running page. Each gets a file that exports it from its
  * chunk.

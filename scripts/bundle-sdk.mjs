@@ -18,7 +18,7 @@
 //   registry.js and so on   `tabmq/registry`, in the same variants; registry-thread.js serves its port.
 //               registry.lazy.js loads registry.chunk.js on demand
 //   amqp-shims.js and amqp-plugin.js   let amqplib run in a page; kafkajs-shims.js and kafkajs-plugin.js do that for kafkajs
-//   model.js and archive.js   other parts that only the page (www/js) uses
+//   model.js, archive.js, text.js and json-schema.js   other parts that only the page (www/js) uses
 //
 // A bundle gets only the files whose exports it uses, not all that a folder's index.js names, because package.json
 // declares them free of side effects.
@@ -174,7 +174,7 @@ async function bundle(name, { format, texts = {}, source = name, node = false, c
     // Node prints the line of an error that nobody catches.
     minify: !node,
     // The other bundles aren't minified, or mostly repeat the sources of these.
-    sourcemap: process.env.TABMQ_DEBUG_JS === '1' || ['index.js', 'lazy-main.js', 'amqp.js'].includes(name),
+    sourcemap: process.env.TABMQ_DEBUG_JS === '1' || ['index.js', 'amqp.js'].includes(name),
     format,
     target: 'es2022',
     legalComments: 'none',
@@ -249,10 +249,10 @@ const LAZY_JOBS = `export async function openJobs(...given) {
   return openJobs(...given)
 }
 `
-const LAZY_REGISTRY = `export async function openRegistry(...given) {
-  return (await import('./registry.chunk.js')).openRegistry(...given)
-}
-`
+/** The devtools call `_openCodec`. */
+const LAZY_REGISTRY = ['openRegistry', '_openCodec']
+  .map((name) => `export const ${name} = async (...given) => (await import('./registry.chunk.js')).${name}(...given)\n`)
+  .join('')
 
 /**
  * The default of Vite's `build.assetsInlineLimit`. Its query `?no-inline` would change the URL that service workers
@@ -364,8 +364,7 @@ async function bundleEngine() {
   })
   await writeLazyEntry('lazy-main.js', '')
   await bundleShims(out)
-  await bundle('model.js', { format: 'esm' })
-  await bundle('archive.js', { format: 'esm' })
+  for (const name of ['model.js', 'archive.js', 'text.js', 'json-schema.js']) await bundle(name, { format: 'esm' })
 }
 
 /** The bundles for Node contain the queue server's glue too, for migrations to RabbitMQ. */

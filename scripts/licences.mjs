@@ -16,6 +16,8 @@ const PACKAGE = [
   'amqplib',
   'properties-file',
   'yaml',
+  '@rgrove/parse-xml',
+  '@cfworker/json-schema',
   'jks-js',
   'node-forge',
   '@ungap/structured-clone',

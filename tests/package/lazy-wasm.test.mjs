@@ -15,7 +15,8 @@ const contents = `
     const cluster = await createCluster()
     await openJobs(cluster, 'uploads')
     await cluster.drained()
-    await openRegistry(cluster)
+    // The devtools import the entry in this way.
+    await (await import('tabmq/registry'))._openCodec(await openRegistry(cluster))
     await new Promise((onopen, onerror) => Object.assign(webSocketFactory(cluster)(), { onopen, onerror }))
     return cluster.role + ' ' + (await openQueues(cluster)).state
   }`

@@ -16,12 +16,22 @@ function utf16(text, bigEnd, mark) {
   return new Uint8Array(bigEnd ? bytes.swap16() : bytes)
 }
 
-test('UTF-8 and UTF-16 are read with and without a byte order mark', async () => {
-  assert.deepEqual((await read('a.csv', CSV)).values, VALUES)
-  assert.deepEqual((await read('a.csv', `\ufeff${CSV}`)).values, VALUES)
-  for (const bigEnd of [false, true])
-    for (const mark of [false, true])
-      assert.deepEqual((await read('a.csv', utf16(CSV, bigEnd, mark))).values, VALUES, `${bigEnd} ${mark}`)
+test('UTF-8 is read with and without a byte order mark, and UTF-16 with one', async () => {
+  for (const content of [CSV, `\ufeff${CSV}`, utf16(CSV, false, true), utf16(CSV, true, true)])
+    assert.deepEqual((await read('a.csv', content)).values, VALUES)
+})
+
+test('UTF-16 without a byte order mark is refused, and read once it is chosen', async () => {
+  for (const encoding of ['utf-16le', 'utf-16be']) {
+    const bytes = utf16(CSV, encoding === 'utf-16be', false)
+    const error = await read('a.csv', bytes).catch((failure) => failure)
+
+    assert.deepEqual([error.code, error.line], ['encoding', 1])
+    assert.equal(error.choices.find((choice) => choice.encoding === encoding).text, 'id,name')
+    assert.deepEqual((await read('a.csv', bytes, { encoding })).values, VALUES)
+  }
+  // These bytes are also valid UTF-8.
+  assert.deepEqual(await refusal('a.csv', utf16('Имя\nЗоя\n', false, false)), ['encoding', 1])
 })
 
 test('a zero in a field of UTF-8 stays there', async () => {
@@ -64,5 +74,6 @@ test('what is no text is called what it is', async () => {
   assert.deepEqual(await refusal('a.csv', Buffer.from('PK\x03\x04rest', 'latin1')), ['workbook', 0])
   assert.deepEqual(await refusal('a.csv', Buffer.from('\x1f\x8b\x08\x00', 'latin1')), ['compressed', 0])
   assert.deepEqual(await refusal('a.csv', Buffer.from('\xff\xfe\x00\x00a\x00\x00\x00', 'latin1')), ['utf32', 0])
-  assert.deepEqual(await refusal('a.csv', new Uint8Array([1, 0, 0, 5, 0, 0])), ['binary', 0])
+  assert.deepEqual(await refusal('a.csv', new Uint8Array([1, 0, 0, 5, 0, 0])), ['encoding', 1])
+  assert.deepEqual(await refusal('a.csv', Buffer.from('%PDF-1.7')), ['binary', 0])
 })

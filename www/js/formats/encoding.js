@@ -1,29 +1,17 @@
-// Reads a file's text slice by slice. The byte order mark decides the encoding. Without one it is UTF-8, or UTF-16 if
-// the zero bytes show it. Decoding is strict: for a file in another encoding, the error names the place, and U+FFFD is
-// never stored.
+// Reads a file's text slice by slice. For a file in another encoding, the error names the place, and U+FFFD is never
+// stored.
+import { HEAD_BYTES, decoderFor, markedEncoding } from '../../sdk/text.js'
 import { ParseError, lineEnds } from './parse-error.js'
 
 /** The number of bytes that are read and parsed at once: some milliseconds of work. */
 const SLICE_BYTES = 256 * 1024
-const HEAD_BYTES = 4096
 /** The number of bytes of a line that is shown in several encodings. */
 const EXCERPT_BYTES = 80
 
-/** The share of zero bytes that a text may have: some programs fill fields with them. */
-const ZEROS_OF_TEXT = 0.05
-
 /** The encodings, apart from UTF-8, that common spreadsheets and editors save. */
-const ENCODINGS = [
-  'windows-1252',
-  'windows-1250',
-  'windows-1251',
-  'euc-kr',
-  'shift_jis',
-  'gb18030',
-  'big5',
-  'utf-16le',
-  'utf-16be',
-]
+const ENCODINGS = ['windows-1252', 'windows-1250', 'windows-1251', 'euc-kr', 'shift_jis', 'gb18030', 'big5']
+/** The encodings of a line that has zero bytes. Some programs fill fields of UTF-8 with them. */
+const WITH_ZEROS = ['utf-16le', 'utf-16be', 'utf-8']
 
 /** The file has bytes that are invalid in its encoding. */
 export class EncodingError extends ParseError {
@@ -39,8 +27,7 @@ export class EncodingError extends ParseError {
 
   /** The line in each encoding in which its bytes are valid, so that the user can see which one is right. */
   get choices() {
-    return ENCODINGS.flatMap((encoding) => {
-      if (encoding.startsWith('utf-16') && !this.bytes.includes(0)) return []
+    return [...(this.bytes.includes(0) ? WITH_ZEROS : []), ...ENCODINGS].flatMap((encoding) => {
       try {
         // The line may continue after these bytes.
         const text = new TextDecoder(encoding, { fatal: true }).decode(this.bytes, { stream: true })
@@ -66,26 +53,17 @@ const NO_TEXT = [
   ['compressed', [0x1f, 0x8b]],
 ]
 
-/**
- * @param {Uint8Array} head a file's first bytes
- * @returns {string} the encoding's name for TextDecoder
- */
-function encodingOf(head) {
-  const begins = (/** @type {number[]} */ bytes) => bytes.every((byte, at) => head[at] === byte)
-  const nonText = NO_TEXT.find(([, bytes]) => begins(bytes))
+/** @param {Blob} file */
+async function decoderOf(file) {
+  const head = await bytesOf(file, 0, HEAD_BYTES)
+  const nonText = NO_TEXT.find(([, bytes]) => bytes.every((byte, at) => head[at] === byte))
   if (nonText) throw new ParseError(nonText[0], 0)
-  if (begins([0xef, 0xbb, 0xbf])) return 'utf-8'
-  if (begins([0xff, 0xfe])) return 'utf-16le'
-  if (begins([0xfe, 0xff])) return 'utf-16be'
 
-  // In UTF-16 each ASCII character has a zero byte, always on the same side. Other text has hardly any.
-  const zeros = [0, 0]
-  head.forEach((byte, at) => {
-    if (byte === 0) zeros[at % 2]++
-  })
-  if (zeros[0] + zeros[1] <= head.length * ZEROS_OF_TEXT) return 'utf-8'
-  if (zeros[0] > 0 && zeros[1] > 0) throw new ParseError('binary', 0)
-  return zeros[1] > 0 ? 'utf-16le' : 'utf-16be'
+  try {
+    return decoderFor(head)
+  } catch {
+    throw new EncodingError(1, markedEncoding(head) ?? 'utf-8', head.subarray(0, EXCERPT_BYTES))
+  }
 }
 
 /**
@@ -95,8 +73,7 @@ function encodingOf(head) {
  * @returns {AsyncGenerator<{ text: string, bytes: number, last: boolean }>} bytes: read by then
  */
 export async function* textOf(file, { encoding, signal, sliceBytes = SLICE_BYTES } = {}) {
-  encoding ??= encodingOf(await bytesOf(file, 0, HEAD_BYTES))
-  const decoder = new TextDecoder(encoding, { fatal: true })
+  const decoder = encoding ? new TextDecoder(encoding, { fatal: true }) : await decoderOf(file)
   for (let from = 0; from < file.size; from += sliceBytes) {
     signal?.throwIfAborted()
     const bytes = await bytesOf(file, from, from + sliceBytes)
@@ -105,7 +82,7 @@ export async function* textOf(file, { encoding, signal, sliceBytes = SLICE_BYTES
     try {
       text = decoder.decode(bytes, { stream: !last })
     } catch {
-      throw await locateInvalidByte(file, encoding, from, sliceBytes)
+      throw await locateInvalidByte(file, decoder.encoding, from, sliceBytes)
     }
     yield { text, bytes: from + bytes.length, last }
   }

@@ -3,6 +3,7 @@ import { isEmbedded } from '../app.js'
 import { download } from '../download.js'
 import { pack, unpack } from '../formats/packed-text.js'
 import { t } from '../i18n/index.js'
+import { fileText } from '../kit/file-text.js'
 import { ScriptError } from './engine.js'
 import { JSON_MAX, withinLimits } from './limits.js'
 
@@ -31,7 +32,10 @@ export function unpacked(link) {
 export async function textOf(file) {
   if (file.size > JSON_MAX)
     throw new ScriptError({ place: file.name, what: t('lab.file.large', { size: { bytes: JSON_MAX } }) })
-  return withinLimits(await file.text())
+  const text = await fileText(file).catch(({ message }) => {
+    throw new ScriptError({ place: file.name, what: message })
+  })
+  return withinLimits(text)
 }
 
 /**

@@ -1,8 +1,8 @@
 // Reads and writes RabbitMQ's definitions.json. Reading one starts no queue server.
 import { app } from '../app.js'
-import { textOf } from '../formats/encoding.js'
 import { parseExact } from '../formats/exact-json.js'
 import { addTexts, t } from '../i18n/index.js'
+import { fileText } from '../kit/file-text.js'
 import { clipped } from '../kit/parts.js'
 import { navigate } from '../kit/router.js'
 import { toast } from '../kit/toasts.js'
@@ -79,12 +79,7 @@ export function definitionsFile(setups) {
  * @param {Blob} file
  */
 export async function jsonOf(file) {
-  let text = ''
-  try {
-    for await (const slice of textOf(file)) text += slice.text
-  } catch (error) {
-    throw new Error(t('share.notText'), { cause: error })
-  }
+  const text = await fileText(file)
   try {
     return parseExact(text)
   } catch (error) {

@@ -13,6 +13,7 @@ export const CORE_PARTS = {
   registry: () => import('part:registry'),
   page: () => import('part:page'),
   work: () => import('part:work'),
+  check: () => import('part:check'),
   lab: absent,
   lessons: absent,
   editor: absent,

@@ -54,7 +54,7 @@ export interface Host extends Placement {
   /** Resolves with the URLs of the modules that the user's code imports. */
   loadSandbox(): Promise<{ sandbox: string; clients: string }>
   addStyles(path: string): void
-  startWorker(script: 'work' | 'lab', name: string): PageWorker
+  startWorker(script: 'work' | 'check' | 'lab', name: string): PageWorker
 }
 
 /** A string that `unpack` reads. */
@@ -74,6 +74,7 @@ export interface Parts {
   registry: Host['loadRegistry']
   page(): Promise<{ run(host: Host): Promise<void>; data: Packed }>
   work(): Promise<WorkerScript>
+  check(): Promise<WorkerScript>
   lab(): Promise<WorkerScript>
   lessons(): Promise<{ data: Packed }>
   editor(): Promise<{ run(host: Host): Promise<unknown> }>

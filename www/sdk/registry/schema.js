@@ -1,5 +1,4 @@
 // Schemas that decode and encode records. They keep their texts, so that a new wasm instance can parse them again.
-import { checkJson } from './json-check.js'
 
 /** A wasm instance is replaced once the schemas that it has parsed weigh more than this together. */
 const PARSED_WEIGHT_MAX = 8 << 20
@@ -51,11 +50,9 @@ export class Parser {
   }
 }
 
-/** One parsed schema, which encodes, decodes and checks values. */
+/** One parsed schema, which encodes and decodes values. */
 export class Schema {
   #parser
-  /** @type {import('./json-check.js').Node | undefined} */
-  #json
 
   /**
    * Throws if the schema is invalid.
@@ -103,16 +100,7 @@ export class Schema {
   }
 
   /**
-   * `encode` takes any JSON for a JSON Schema. This says what is wrong with it.
-   * @param {string} json that `encode` accepts
-   */
-  check(json) {
-    if (this.type !== 'JSON') return { problem: undefined, unchecked: [] }
-    return checkJson((this.#json ??= JSON.parse(this.text)), JSON.parse(json))
-  }
-
-  /**
-   * Encodes a JSON value. The result begins with the schema's id, if there is one.
+   * Encodes a JSON value. The result begins with the schema's id, if there is one. A JSON Schema takes any JSON.
    * @param {string} json
    * @param {{ message?: string, id?: number | null }} [how]
    * @returns {Uint8Array}

@@ -6,8 +6,9 @@ import rhea from 'rhea'
 import { CLUSTER } from '../../../../www/sdk/node/cli/flags.js'
 import { TOOLS } from '../../../../www/sdk/node/cli/tools/flags.js'
 import { freePorts, open, tabmq, until } from '../../../support/node.mjs'
-import { folderWith, kafka } from '../compose/tools.mjs'
-import { api, client, fileOf, listening } from '../ports/queue-tools.mjs'
+import { folderWith } from '../../../support/folders.mjs'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { api, client, fileOf, listening } from '../../../support/queue-ports.mjs'
 import { run } from './run-tool.mjs'
 
 /** @import { TestContext } from 'node:test' */
@@ -118,7 +119,8 @@ test('a command names the flags that lose their effect, and text in another enco
     [produce, /not UTF-8/, Buffer.from('hello\r\n', 'utf16le')],
     [produce, /not UTF-8/, Buffer.from('hello\n', 'utf16le').swap16()],
     [produce, /not UTF-8/, Buffer.from('69643dc8abb1e6b5bf2c6f6b0d0a', 'hex')],
-    [produce, /^$/, Buffer.from('0000000007c8abb1e6b5bf2c6f6b0a', 'hex')],
+    [produce, /not UTF-8/, Buffer.from('déjà vu\n', 'latin1')],
+    [`${produce} --keep-bom`, /^$/, Buffer.from('0000000007c8abb1e6b5bf2c6f6b0a', 'hex')],
     [`${produce} --json`, /has a field twice/, '{"value":"a","value":"b"}'],
     [`${produce} --json`, /^$/, '{"value":"a","headers":[{"key":"value","value":"b"}]}'],
     [`${send} limited --json`, /some propertyTypes/, '{"value":"a","properties":{},"propertyTypes":"junk"}'],

@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import WebSocket from 'ws'
 import { freePorts, gateway, open, tabmq, until } from '../../../support/node.mjs'
-import { HUNG_UP } from '../../amqp/tools.mjs'
-import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from '../ports/queue-tools.mjs'
+import { HUNG_UP } from '../../../support/amqp.mjs'
+import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from '../../../support/queue-ports.mjs'
 
 const JSON_TEXT = JSON.stringify(
   { ...DEFINITIONS, parameters: [{ name: 'copy', component: 'federation-upstream' }] },
@@ -17,7 +17,7 @@ test('the command loads definitions in each encoding, and closes its clients wit
   for (const [contents, signal] of /** @type {const} */ ([
     [`\ufeff${JSON_TEXT.replaceAll('\n', '\r\n')}`, 'SIGINT'],
     [Buffer.from(`\ufeff${JSON_TEXT}`, 'utf16le'), 'SIGTERM'],
-    [Buffer.from(JSON_TEXT, 'utf16le').swap16(), 'SIGTERM'],
+    [Buffer.from(`\ufeff${JSON_TEXT}`, 'utf16le').swap16(), 'SIGTERM'],
   ])) {
     const path = await fileOf(t, contents)
     const { amqpUrl, managementUrl, child, printed, closed } = await serving(t, '--port', '0', '--definitions', path)
@@ -48,7 +48,8 @@ test('wrong flags, files and ports get one sentence', async (t) => {
   for (const [options, code, sentence] of /** @type {[string[], number, string][]} */ ([
     [['--amqp-port', 'amqp'], 2, '--amqp-port: must be a whole number from 0 to 65535'],
     [[...free, '--definitions', 'nowhere.json'], 2, '--definitions: ENOENT'],
-    [await loading(Buffer.from('{"queues":[{"name":"é"}]}', 'latin1')), 2, 'neither UTF-8 nor UTF-16'],
+    [await loading(Buffer.from('{"queues":[{"name":"é"}]}', 'latin1')), 2, 'line 1 is not UTF-8'],
+    [await loading(Buffer.from(JSON_TEXT, 'utf16le')), 2, 'UTF-16 without a byte order mark'],
     [await loading('{\n"queues": [],\n}'), 2, 'definitions.json: not JSON: trailing comma at line 3'],
     [await loading('{"queues":[{"name":"q","durable":"yes"}]}'), 2, "queues[0] 'q': 'durable' must be true or false"],
     [['--port', '0', '--amqp-port', taken], 1, 'is in use. Choose another port, or 0 for free ones. (--amqp-port)'],

@@ -37,7 +37,6 @@ const PROPERTIES =
 for (const [name, contents] of Object.entries({
   'a server.properties': PROPERTIES,
   'one in UTF-16': Buffer.from(`\ufeff${PROPERTIES}`, 'utf16le'),
-  'one in Latin-1': Buffer.from(`# Größe\n${PROPERTIES}`, 'latin1'),
   "a compose file's map": `    environment:\n      KAFKA_PROCESS_ROLES: 'broker'\n      KAFKA_NUM_PARTITIONS: "5" # five\n      CLUSTER_ID: abc\n`,
   "a compose file's list": '  - KAFKA_CFG_PROCESS_ROLES=broker\n  - "KAFKA_CFG_NUM_PARTITIONS=5"\n',
   'a whole compose file': `---

@@ -1,7 +1,9 @@
 // `consume --json | produce --json` copies faithfully, or fails.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { test } from 'node:test'
-import { open } from '../../../support/node.mjs'
+import { defer, open } from '../../../support/node.mjs'
 import { run } from './run-tool.mjs'
 
 const EVENTS = `syntax = "proto3"; import "google/protobuf/struct.proto";
@@ -46,8 +48,8 @@ async function start(t) {
      * @param {string} schema
      * @returns {Promise<{ id: number, guid: string }>}
      */
-    async register(subject, schema, schemaType = 'AVRO') {
-      const body = JSON.stringify({ schema, schemaType })
+    async register(subject, schema, schemaType = 'AVRO', references = []) {
+      const body = JSON.stringify({ schema, schemaType, references })
       return (await fetch(`${addresses.registryUrl}/subjects/${subject}/versions`, { method: 'POST', body })).json()
     },
     /**
@@ -213,41 +215,61 @@ test('a value that breaks its JSON Schema is sent with a warning', async (t) => 
       tags: { items: { enum: ['a', null] }, maxItems: 2 },
       next: { anyOf: [{ type: 'null' }, { $ref: '#' }] },
       code: { pattern: '^x' },
+      mail: { format: 'email' },
     },
   }
   const { id } = await register('closed', JSON.stringify(schema), 'JSON')
   const cases = [
     ['{"id":1,"tags":["a",null],"next":{"id":2.0,"next":null}}'],
-    ['{}', '$.id is missing'],
-    ['{"id":1.5}', '$.id must be of the type integer'],
-    ['{"id":0}', '$.id breaks minimum 1'],
-    ['{"id":1,"constructor":5}', '$.constructor is not allowed'],
-    ['{"id":1,"tags":["a","b"]}', '$.tags[1] is none of the allowed values'],
-    ['{"id":1,"tags":["a","a","a"]}', '$.tags breaks maxItems 2'],
-    ['{"id":1,"next":{}}', '$.next fits none of the alternatives'],
-    ['{"id":1,"code":"y"}', 'pattern'],
+    ['{}', '#: Instance does not have required property "id".'],
+    ['{"id":1.5}', '#/id: Instance type "number" is invalid. Expected "integer".'],
+    ['{"id":0}', '#/id: 0 is less than 1.'],
+    ['{"id":1,"constructor":5}', '#/constructor: It is not allowed.'],
+    ['{"id":1,"tags":["a","b"]}', '#/tags/1: Instance does not match any enum value.'],
+    ['{"id":1,"tags":["a","a","a"]}', '#/tags: Array has too many items (3 > 2).'],
+    ['{"id":1,"next":{}}', '#/next: Instance does not match any subschemas.'],
+    ['{"id":1,"code":"y"}', '#/code: String does not match pattern.'],
+    ['{"id":1,"mail":"y"}', '#/mail: String does not match format "email".'],
   ]
   const input = cases.map(([value]) => `{"value":${value}}\n`).join('')
   const warnings = await produce('closed', input, `${registry} --property value.schema.id=${id}`)
   assert.deepEqual(
-    [...warnings.matchAll(/Line (\d+),.*: (.*)/g)].map(([, line, problem]) => [Number(line), problem]),
+    [...warnings.matchAll(/Line (\d+),.*Schema: (.*)/g)].map(([, line, problem]) => [Number(line), problem]),
     cases.map(([, problem], at) => [at + 1, problem]).slice(1),
   )
   assert.equal((await consume('closed', registry)).match(/valueSchemaId/g)?.length, cases.length)
 })
 
-test('the keywords beside $ref are checked, or named if the draft ignores them', async (t) => {
-  const { registry, register, produce } = await start(t)
-  for (const [topic, $schema, warning] of [
-    ['new', 'https://json-schema.org/draft/2020-12/schema', '$.id is missing'],
-    ['unnamed', undefined, '$.id is missing'],
-    ['old', 'http://json-schema.org/draft-07/schema#', 'not checked: required beside $ref'],
-  ]) {
-    const schema = { $schema, $ref: '#/$defs/any', required: ['id'], $defs: { any: { type: 'object' } } }
-    const { id } = await register(String(topic), JSON.stringify(schema), 'JSON')
-    const warnings = await produce(String(topic), '{"value":{}}', `${registry} --property value.schema.id=${id}`)
-    assert.ok(warnings.endsWith(`${warning}\n`), warnings)
+test('a value is checked by the draft and the references of its JSON Schema, and no check hangs', async (t) => {
+  const { registry, register, consume, produce } = await start(t)
+  const requests = []
+  const server = createServer(({ url }, response) => response.end(String(requests.push(url))))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  defer(t, () => server.close())
+  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
+
+  const draft = (name) => `http://json-schema.org/draft-${name}/schema#`
+  const besideRef = { $ref: '#/$defs/any', required: ['id'], $defs: { any: { type: 'object' } } }
+  await register('part', '{"required":["id"]}', 'JSON')
+  const references = [{ name: 'part.json', subject: 'part', version: 1 }]
+  const missing = /breaks its JSON Schema: .*property "id"/
+
+  for (const [topic, schema, warning, value = {}] of /** @type {[string, object, RegExp, unknown?][]} */ ([
+    ['new', { $schema: 'https://json-schema.org/draft/2020-12/schema', ...besideRef }, missing],
+    ['unnamed', besideRef, missing],
+    ['seven', { $schema: draft('07'), ...besideRef }, /^$/],
+    ['six', { $schema: draft('06'), required: ['id'] }, missing],
+    ['imports', { $ref: 'part.json' }, missing],
+    ['remote', { $ref: `http://127.0.0.1:${port}/a.json` }, /not checked .*Unresolved \$ref/],
+    ['cycle', { not: { $ref: '#' } }, /not checked .*cycle/],
+    ['slow', { properties: { a: { pattern: '^(a+)+$' } } }, /not checked .*2000 ms/, { a: `${'a'.repeat(60)}!` }],
+  ])) {
+    const { id } = await register(topic, JSON.stringify(schema), 'JSON', topic === 'imports' ? references : [])
+    const input = `${JSON.stringify({ value })}\n`.repeat(30)
+    assert.match(await produce(topic, input, `${registry} --property value.schema.id=${id}`), warning, topic)
   }
+  assert.equal((await consume('slow', registry)).match(/valueSchemaId/g)?.length, 30)
+  assert.deepEqual(requests, [])
 })
 
 test('lines of text keep the names of headers and fields, and the type of their reader', async (t) => {

@@ -38,7 +38,7 @@ test('the console tools', async (t) => {
     const input = Buffer.from('h:\x1b[2J\t\x7f\xff\xff\xff\xff\xff\xff\xff=\x9b\x00\nbad\nh:1\ta=b\n', 'latin1')
     const parsing = '--property parse.key=true --reader-property parse.headers=true --property key.separator=='
     const { err } = await run(`produce --topic raw ${parsing} --producer-property odd=1 ${at}`, { input, status: 1 })
-    assert.match(err, /no effect here: odd\n.*Line 2 is invalid: .*Line 1 was sent/)
+    assert.match(err, /no effect here: odd\n.*not UTF-8.*\n.*Line 2 is invalid: .*Line 1 was sent/)
     const { out } = await run(`consume --topic raw --partition 0 --offset 0 --max-messages 1 --json ${at}`)
     await run(`produce --topic copy --json ${at}`, { input: out })
     const consume = `consume --whitelist cop.* --from-beginning --max-messages 1 --property print.key=true --formatter-property print.headers=true --key-deserializer org.apache.kafka.common.serialization.LongDeserializer ${at}`

@@ -8,6 +8,8 @@ import { MARKUP, lists, pick, search, startApp, submit, toasts, visit } from './
 
 /** 2^53 + 1, which a double rounds. */
 const LONG = '9007199254740993'
+/** The pattern takes exponential time. */
+const PRICES = { type: 'object', required: ['price'], properties: { code: { pattern: '^(a+)+$' } } }
 const hex = (/** @type {string} */ digits, text = '') => [...Buffer.from(digits, 'hex'), ...Buffer.from(text)]
 
 /**
@@ -132,7 +134,7 @@ test('the page registers imports, names a Protobuf message, and warns of records
   await picture(page, 'schema-references.png')
   await page.click('[data-do=register]')
   await says(page, '.schema-panel', /ID 2.*It refers to: id\.proto/)
-  await register('prices-value', 'JSON', '{"type": "object", "required": ["price"]}')
+  await register('prices-value', 'JSON', JSON.stringify(PRICES))
   await says(page, '[data-id]', /ID 3/)
 
   await page.evaluate(
@@ -154,8 +156,10 @@ test('the page registers imports, names a Protobuf message, and warns of records
 
   await visit(page, '#/produce?topic=prices')
   await says(page, '[data-encoder=value]', /schema 3/)
+  await page.fill('[data-form=produce] [name=value]', `{"price": 1, "code": "${'a'.repeat(60)}!"}`)
+  await says(page, '[data-encoder=value]', /not checked against its JSON Schema.*too long/)
   await page.fill('[data-form=produce] [name=value]', '{"cost": 1}')
-  await says(page, '[data-encoder=value]', /breaks its JSON Schema.*price is missing/)
+  await says(page, '[data-encoder=value]', /breaks its JSON Schema.*required property "price"/)
   const file = { name: 'prices.jsonl', mimeType: 'application/json', buffer: Buffer.from('{"price":1}\n{"price":2}\n') }
   await page.setInputFiles('tabmq-from-file [type=file]', file)
   await says(page, 'tabmq-from-file [data-plain]', /plain text.*prices-value/)

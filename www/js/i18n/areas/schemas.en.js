@@ -92,7 +92,8 @@ export default {
   'schemas.encodesBare': 'Type JSON, with text in double quotes. It is encoded with this schema ({type}).',
   'schemas.wrongJson': 'This can’t be encoded. {reason}',
   'schemas.breaksJson': 'This breaks its JSON Schema, but you can send it: {reason}',
-  'schemas.unchecked': 'These keywords of the JSON Schema are not checked: {keywords}',
+  'schemas.unchecked': 'This is not checked against its JSON Schema: {reason}',
+  'schemas.slowCheck': 'The check takes too long.',
   'schemas.sendsPlain':
     'This sends plain text, although the topic has a schema ({subject}). Consumers that expect the schema can’t read it.',
   'schemas.sendJson': 'Send with a schema',

@@ -92,7 +92,8 @@ export default {
   'schemas.encodesBare': 'JSON을 입력하면 이 스키마({type}) 형식으로 인코딩해 보냅니다. 문자열은 큰따옴표로 감싸세요.',
   'schemas.wrongJson': '인코딩할 수 없습니다. {reason}',
   'schemas.breaksJson': 'JSON Schema에 맞지 않지만 보낼 수는 있습니다: {reason}',
-  'schemas.unchecked': 'JSON Schema의 다음 키워드는 검사하지 않습니다: {keywords}',
+  'schemas.unchecked': 'JSON Schema에 맞는지 검사하지 못했습니다: {reason}',
+  'schemas.slowCheck': '검사가 너무 오래 걸립니다.',
   'schemas.sendsPlain':
     '토픽에 스키마({subject})가 있지만 일반 텍스트로 보냅니다. 스키마를 쓰는 컨슈머는 이 레코드를 읽을 수 없습니다.',
   'schemas.sendJson': '스키마로 보내기',

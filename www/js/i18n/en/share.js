@@ -89,7 +89,7 @@ export default {
     'The file holds the same as a link, and also works for a setup that is too large for one. Drop it on the playground to open it.',
   'share.saved': 'Saved {name}.',
   'share.badFile': 'This setup file can’t be opened',
-  'share.notText': 'It is not a text file in UTF-8 or UTF-16.',
+  'share.notText': 'It is not a text file in UTF-8. Save it as UTF-8 first.',
   'share.untouched': 'Nothing was changed.',
   'share.notHere': 'This page shows a cluster that it does not own. Open the link or file in the playground instead.',
   'share.scenario.file': 'The file is not a setup that tabmq saved.',

@@ -4,6 +4,7 @@ import { laidOut, oneLine } from '../../formats/json-text.js'
 import { addTexts, t } from '../../i18n/index.js'
 import { chooser } from '../../kit/chooser.js'
 import { fileOf } from '../../state/schemas.js'
+import { JsonCheck } from './json-check.js'
 import { TYPES, openCodec, registryState, subjects } from './registry.js'
 
 await addTexts('schemas')
@@ -36,6 +37,7 @@ export class Encoder {
   #choiceSources = {}
 
   #failure = ''
+  #jsonCheck = new JsonCheck()
   /** The field's text as long as the user has not changed it. */
   untouched = ''
 
@@ -101,21 +103,6 @@ export class Encoder {
       return schema.encode(text, { message: original.message, id: header || !original.id ? null : Number(original.id) })
     } catch (error) {
       throw new Error(t('schemas.wrongJson', { reason: error.message }), { cause: error })
-    }
-  }
-
-  /**
-   * A warning if the text violates its JSON Schema or can't be fully checked. The text is sent all the same.
-   * @param {string} text
-   */
-  #validationWarning(text) {
-    try {
-      const { problem, unchecked = [] } = this.#schema?.check(text) ?? {}
-      if (problem) return t('schemas.breaksJson', { reason: problem })
-      return unchecked.length ? t('schemas.unchecked', { keywords: unchecked.join(', ') }) : ''
-    } catch {
-      // The field itself reports text that is not JSON.
-      return ''
     }
   }
 
@@ -216,7 +203,9 @@ export class Encoder {
     const encodingNote =
       schema &&
       t(schema.id ? 'schemas.encodes' : 'schemas.encodesBare', { type: TYPES[schema.type], id: `${schema.id}` })
-    const warning = this.isOn && this.#validationWarning(form.values[this.#name])
+    // The text is sent in spite of a warning.
+    const redraw = () => form.set(this.#name, form.values[this.#name])
+    const warning = this.isOn && this.#jsonCheck.warning(schema, form.values[this.#name], redraw)
     return html`<div class="field" data-encoder=${this.#name}>
       <div class="row">
         ${chooser({

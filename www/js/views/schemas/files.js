@@ -1,5 +1,6 @@
 // Reads schema files, which come without their folders and in any order.
 import { t } from '../../i18n/index.js'
+import { fileText } from '../../kit/file-text.js'
 
 /** @typedef {import('../../state/schemas.js').SchemaText} SchemaText */
 
@@ -16,7 +17,12 @@ export async function readFiles(files, earlier = []) {
   const kept = earlier.filter(({ name }) => !files.some((file) => file.name === name))
   if (kept.length + files.length > FILES_MAX || files.some(({ size }) => size > BYTES_MAX))
     throw new Error(t('schemas.tooLarge', { max: FILES_MAX, size: { bytes: BYTES_MAX } }))
-  return [...kept, ...(await Promise.all(files.map(async (file) => ({ name: file.name, text: await file.text() }))))]
+  const read = (/** @type {File} */ file) =>
+    fileText(file).then(
+      (text) => ({ name: file.name, text }),
+      (cause) => Promise.reject(new Error(`${file.name}: ${cause.message}`, { cause })),
+    )
+  return [...kept, ...(await Promise.all(files.map(read)))]
 }
 
 /**

@@ -6,7 +6,7 @@ import { WASM_NAME } from '../../platform/index.js'
 import { overrideFilesOf, projectIn } from '../config/compose/project-files.js'
 import { configNamed, isHarmless, withShortList } from '../config/config-names.js'
 import { BROKERS_MAX, planOf } from '../config/plan.js'
-import { isFolder, textOf } from '../config/text-files.js'
+import { isFolder, textOf, within } from '../config/text-files.js'
 import { volumeFolderOf } from '../config/volume-folder.js'
 import { storedIn } from '../folder/read-folder.js'
 import { isLoopback } from '../ports/hosts.js'
@@ -36,7 +36,8 @@ export function readPlan(flags, overrides) {
   )
   const paths = projects.flatMap((project) => project.paths)
   const files = paths
-    .map((path) => ({ path, text: textOf(contentsOf('--config-file', path)) }))
+    .map((path) => ({ path, bytes: contentsOf('--config-file', path) }))
+    .map(({ path, bytes }) => ({ path, text: orRefuse(() => within(path, () => textOf(bytes))) }))
     // An override file with only comments is no server.properties, which would add a Kafka broker.
     .filter(({ path, text }, at) => at === 0 || !/\.ya?ml$/.test(path) || /^[ \t-]*[^\s#-]/m.test(text))
   const storedCount = flags['data-dir'] ? storedBrokers(flags['data-dir']) : undefined

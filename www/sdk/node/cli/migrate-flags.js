@@ -128,7 +128,7 @@ function certificateOf(path, flag) {
     const pem = textOf(readFileSync(path))
     if (pem.includes('CERTIFICATE-----')) return pem
   } catch (error) {
-    wrong(`${flag}: ${path} can't be read (${error.code})`)
+    wrong(`${flag}: ${path} can't be read (${error.code ?? error.message})`)
   }
   return wrong(`${flag}: ${path} has no certificate in PEM format`)
 }

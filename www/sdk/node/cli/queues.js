@@ -3,7 +3,7 @@ import { DEFINE_QUEUES, JOURNAL_TOPIC } from '../../base/index.js'
 import { importAmqp } from '../../platform/index.js'
 import { CommandError, refuse } from './arguments.js'
 import { keepChangedUsers } from './file-users.js'
-import { jsonText } from '../config/json-text.js'
+import { decodeText } from '../../text.js'
 import { needsUser } from '../config/services/rabbitmq-definitions.js'
 import { readLimited } from '../config/text-files.js'
 
@@ -23,7 +23,7 @@ const DEFINITIONS_BYTES_MAX = 32 << 20
  */
 export function readDefinitions(path) {
   try {
-    return { flag: '--definitions', path, text: jsonText(readLimited(path, DEFINITIONS_BYTES_MAX)) }
+    return { flag: '--definitions', path, text: decodeText(readLimited(path, DEFINITIONS_BYTES_MAX)) }
   } catch (error) {
     refuse(`--definitions: ${error.message.includes(path) ? '' : `${path}: `}${error.message}`, 2)
   }

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
 import { JOURNAL_TOPIC } from '../../base/index.js'
-import { jsonText } from '../config/json-text.js'
+import { decodeText } from '../../text.js'
 import { removeFile } from '../folder/remove.js'
 import { rename } from '../folder/rename.js'
 import { read, refuse, wrong } from './arguments.js'
@@ -52,7 +52,7 @@ export async function run(args) {
 function brokerCount(dataDir) {
   const folders = fs.readdirSync(dataDir).filter((name) => /^broker-\d+$/.test(name)).length
   try {
-    return JSON.parse(jsonText(fs.readFileSync(join(dataDir, 'tabmq.json')))).catalog.brokers.length || folders
+    return JSON.parse(decodeText(fs.readFileSync(join(dataDir, 'tabmq.json')))).catalog.brokers.length || folders
   } catch {
     return folders
   }

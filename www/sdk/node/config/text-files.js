@@ -1,23 +1,14 @@
 // Reads the files that a config file refers to.
 import { closeSync, fstatSync, openSync, readSync, readdirSync, statSync } from 'node:fs'
-import { jsonText } from './json-text.js'
+import { decodeText } from '../../text.js'
 
 export const FILE_BYTES_MAX = 1_000_000
 
 /**
- * Decodes a file as any editor has saved it, with `\n` at the end of each line.
- * @param {Buffer} bytes
+ * A file's text, with `\n` at the end of each line. Throws as `decodeText` does.
+ * @param {Uint8Array} bytes
  */
-export function textOf(bytes) {
-  let text
-  try {
-    text = jsonText(bytes)
-  } catch {
-    // Java's encoding for properties.
-    text = bytes.toString('latin1')
-  }
-  return text.replace(/\r\n?/g, '\n')
-}
+export const textOf = (bytes) => decodeText(bytes).replace(/\r\n?/g, '\n')
 
 /** @param {string} path */
 function statsOf(path) {
@@ -77,7 +68,10 @@ export const readBytes = (path, bytesMax) => (isFile(path) ? readLimited(path, b
  * @param {string} path
  * @param {number} [bytesMax]
  */
-export const readText = (path, bytesMax) => (isFile(path) ? textOf(readLimited(path, bytesMax)) : undefined)
+export function readText(path, bytesMax) {
+  const bytes = readBytes(path, bytesMax)
+  return bytes && within(path, () => textOf(bytes))
+}
 
 /**
  * Puts a file's path before the errors of reading it.

@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
 import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
-import { jsonText } from '../config/json-text.js'
+import { decodeText } from '../../text.js'
 import { Generations, checksumOf } from './generations.js'
 import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
@@ -417,7 +417,7 @@ export function readStored(path) {
  */
 function parseOrError(bytes) {
   try {
-    return JSON.parse(jsonText(bytes))
+    return JSON.parse(decodeText(bytes))
   } catch (error) {
     return error
   }

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { join, resolve } from 'node:path'
 import { KafkaJSNonRetriableError } from '../../base/index.js'
-import { jsonText } from '../config/json-text.js'
+import { decodeText } from '../../text.js'
 import { VERSION } from './data-folder.js'
 import { Generations, checksumOf } from './generations.js'
 import { holderOf } from './lock.js'
@@ -67,7 +67,7 @@ export async function readFolder(givenPath, work) {
  */
 export function storedIn(path) {
   try {
-    return JSON.parse(jsonText(fs.readFileSync(join(path, 'tabmq.json'))))
+    return JSON.parse(decodeText(fs.readFileSync(join(path, 'tabmq.json'))))
   } catch {
     return null
   }

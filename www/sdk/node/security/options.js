@@ -106,5 +106,10 @@ function parsed(parse, reason) {
 }
 
 /** @param {Pem} pem */
-const pemText = (pem) =>
-  typeof pem === 'string' ? pem : textOf(Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength))
+function pemText(pem) {
+  try {
+    return typeof pem === 'string' ? pem : textOf(Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength))
+  } catch (error) {
+    throw new TabmqOptionError('tls', `the certificate and the key must be in PEM format, but ${error.message}`)
+  }
+}

@@ -3,7 +3,7 @@
 import { Servers } from '../../ports/bind.js'
 import { isLocalName, nameIn } from '../../ports/hosts.js'
 import { hostInUrl } from '../../ports/kafka/index.js'
-import { jsonText } from '../../config/json-text.js'
+import { decodeText } from '../../../text.js'
 import { Security, checkSecurity } from '../../security/index.js'
 import { Download } from './download.js'
 
@@ -164,7 +164,7 @@ export const withoutParameters = (route) => (call) => call.switches().then(() =>
 function objectIn(bytes) {
   let value
   try {
-    value = JSON.parse(jsonText(bytes) || '{}')
+    value = JSON.parse(decodeText(bytes) || '{}')
   } catch (error) {
     throw new HttpError(400, `The body is not JSON: ${error.message}`)
   }

@@ -88,8 +88,8 @@ export function tlsOf({ ca }, properties, prefix = 'ssl') {
     : (store(`${prefix}.truststore`, false) ??
       properties.text(`${prefix}.truststore.certificates`) ??
       properties.file(`${prefix}.ca.location`))
-  const pem = Buffer.isBuffer(trusted) ? textOf(trusted) : trusted
   const source = ca ? '--ca' : `${prefix}.truststore`
+  const pem = Buffer.isBuffer(trusted) ? checked(source, () => textOf(trusted)) : trusted
 
   const keyPassword = properties.text(`${prefix}.key.password`)
   const keystorePem = store(`${prefix}.keystore`, keyPassword)

@@ -34,7 +34,7 @@ export function encoderOf(part, topic, values, properties) {
     wrong(`${part}.serializer: only text, numbers, Avro, Protobuf and JSON Schema can be sent`)
 
   const file = properties.file(`${part}.schema.file`)
-  const schema = file ? textOf(file) : properties.text(`${part}.schema`)
+  const schema = file ? checked(`${part}.schema.file`, () => textOf(file)) : properties.text(`${part}.schema`)
   if (!file && /^\S+\.(avsc|proto|json)$/i.test(schema ?? ''))
     wrong(`${part}.schema: must be a schema's text. For a file, set ${part}.schema.file`)
   const id = schema === undefined ? properties.integer(`${part}.schema.id`) : undefined
@@ -90,6 +90,7 @@ export function encoderOf(part, topic, values, properties) {
         )
       )
     })
+    const check = loaded.type === 'JSON' ? (await import('./json-check.js')).lineChecker(part, loaded) : undefined
     return {
       isEncoded: (bytes, header) => codec.refOf(bytes, header) !== null,
       encode(json, note, origin, header, type) {
@@ -105,10 +106,7 @@ export function encoderOf(part, topic, values, properties) {
         const bytes = copyOf(loaded, json, origin ?? {}, { header, message: named })
         if (origin && !isFrom(loaded, origin))
           note(`its ${part} is converted to schema ${loaded.id}, though it may have had another or none`)
-        const { problem, unchecked } = loaded.check(json)
-        if (problem) note(`its ${part} is sent, but breaks its JSON Schema: ${problem}`)
-        else if (unchecked.length > 0)
-          note(`these keywords of the JSON Schema are not checked: ${unchecked.join(', ')}`)
+        check?.(json, note)
         return bytes
       },
     }

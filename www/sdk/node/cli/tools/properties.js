@@ -1,8 +1,7 @@
 // The properties of a console tool, from its files and flags. Errors never quote a value, which may be a secret.
 import { Properties as Parser } from 'properties-file/parser'
-import { textOf } from '../../config/text-files.js'
 import { warn } from './output.js'
-import { checked, fileOf, integerOf, overriddenIn, pairOf, wrong } from './usage.js'
+import { checked, fileOf, integerOf, overriddenIn, pairOf, textFileOf, wrong } from './usage.js'
 
 /** The property for which a flag stands. */
 const PROPERTY_BY_FLAG = {
@@ -42,7 +41,7 @@ export class Properties {
   constructor(values, { changesData = false } = {}) {
     const given = (/** @type {string} */ flag) => [values[flag] ?? []].flat().map(String)
     const readFiles = (/** @type {string} */ flag) =>
-      given(flag).flatMap((path) => this.#read(`--${flag}`, textOf(fileOf(`--${flag}`, path))))
+      given(flag).flatMap((path) => this.#read(`--${flag}`, textFileOf(`--${flag}`, path)))
     readFiles('command-config')
     const ofReader = readFiles('reader-config')
     readFiles('formatter-config')

@@ -1,6 +1,5 @@
 // `npx tabmq queues`. Messages go over AMQP, so that one is removed only after it was printed.
 import { sleep } from '../../../platform/index.js'
-import { textOf } from '../../config/text-files.js'
 import { addressOf, apiAddressOf, usualApiAddresses } from '../../migrate/rabbitmq/address.js'
 import { Api, pathOf } from '../../migrate/rabbitmq/api.js'
 import { Connection, NOT_FOUND } from '../../migrate/rabbitmq/connection.js'
@@ -12,7 +11,7 @@ import { sendLines } from './input.js'
 import { ending, escapedJson, print, report, tableOf, warn } from './output.js'
 import { Properties } from './properties.js'
 import { messageParser } from './queue-lines.js'
-import { actionOf, checked, fileOf, integerOf, oneOf, wrong } from './usage.js'
+import { actionOf, checked, integerOf, oneOf, textFileOf, wrong } from './usage.js'
 
 /**
  * @typedef {import('./usage.js').ValuesOf<typeof import('./flags.js').QUEUES>} Values
@@ -33,7 +32,7 @@ export async function queues(values) {
   })
   oneOf(values, ['remove', 'keep'], '')
   const changesData = action === 'send' || Boolean(values.remove)
-  const ca = values.ca && textOf(fileOf('--ca', values.ca))
+  const ca = values.ca && textFileOf('--ca', values.ca)
   const address = checked('--url', () => addressOf(values.url ?? 'amqp://localhost', ca))
   address.password ||=
     process.env.TABMQ_AMQP_PASSWORD || wrong('--url: has a user, but no password. Set TABMQ_AMQP_PASSWORD')

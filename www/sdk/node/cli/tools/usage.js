@@ -1,6 +1,6 @@
 // Reads and checks the arguments of a console tool, which may be spelled as for Kafka's own tools.
 import { parseArgs } from 'node:util'
-import { readLimited } from '../../config/text-files.js'
+import { readLimited, textOf } from '../../config/text-files.js'
 import { wrong } from '../arguments.js'
 
 /**
@@ -125,3 +125,9 @@ export function checked(name, read) {
  * @param {string} path
  */
 export const fileOf = (name, path) => checked(name, () => readLimited(path))
+
+/**
+ * @param {string} name the name of the flag or property
+ * @param {string} path
+ */
+export const textFileOf = (name, path) => checked(name, () => textOf(readLimited(path)))

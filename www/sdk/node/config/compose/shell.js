@@ -2,6 +2,7 @@
 // functions, pipes, `sh -c` and mounted scripts. A command whose condition the files don't decide is listed apart, for
 // a warning.
 import { posix } from 'node:path'
+import { TextError } from '../../../text.js'
 import { BRACED, QUOTED, SUBSTITUTION, parse } from './shell-syntax.js'
 import { UNKNOWN, applyExpansion, evalTest, fieldsOf, linesOf, outputOf, xargsCommands } from './shell-text.js'
 
@@ -779,8 +780,9 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
       budget -= text?.length ?? 0
       return text ?? otherwise
     } catch (error) {
-      // A large file of data is no mistake.
-      if (path.endsWith('.sh')) throw error
+      // A binary file or a large file of data is no mistake, but text in another encoding may set a login.
+      const isOtherText = error.cause instanceof TextError && !files.bytes(mounted ?? '')?.includes(0)
+      if (isOtherText || path.endsWith('.sh')) throw error
       budget -= BUDGET / 100
       return otherwise
     }

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { X509Certificate, createPrivateKey } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { runInNewContext } from 'node:vm'
+import { markedEncoding } from '../../../text.js'
 import { textOf } from '../text-files.js'
 
 /** @typedef {import('../../security/options.js').Tls} Tls */
@@ -23,8 +24,8 @@ const decrypted = new Map()
  * @param {string | false} [keyPassword] false for a truststore
  */
 export function pemOfStore(bytes, password = '', keyPassword = password) {
-  const text = textOf(bytes)
-  if (text.includes('-----BEGIN ')) return text
+  // Stores in JKS and PKCS #12 are binary.
+  if (markedEncoding(bytes) || bytes.includes('-----BEGIN ')) return textOf(bytes)
   /** @type {typeof import('./keystores.cjs')} */
   const { toPem } = createRequire(import.meta.url)('./keystores.cjs')
   const id = JSON.stringify([bytes.toString('base64'), password, keyPassword])

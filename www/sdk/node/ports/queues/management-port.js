@@ -7,7 +7,7 @@ import { Servers } from '../bind.js'
 import { isLocalName, nameIn } from '../hosts.js'
 import { bodyOf, limitedServer, loginOf } from '../http.js'
 import { Inspector, plainText } from '../page/inspector.js'
-import { jsonText } from '../../config/json-text.js'
+import { decodeText } from '../../../text.js'
 import { builtin } from '../../security/builtin.js'
 
 /** The port is on loopback, whatever host the others have. */
@@ -124,7 +124,7 @@ export class ManagementPort {
     if (!login) return { status: 401, body: '' }
     let body
     try {
-      body = jsonText(await fileOf(await bodyOf(request), headers['content-type']))
+      body = decodeText(await fileOf(await bodyOf(request), headers['content-type']))
     } catch (error) {
       return refusal(400, 'bad_request', error.message)
     }

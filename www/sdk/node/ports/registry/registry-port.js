@@ -1,6 +1,6 @@
 // The HTTP port of the schema registry. It decides who gets in, and the registry answers.
 import { addressOf } from '../../../base/index.js'
-import { jsonText } from '../../config/json-text.js'
+import { decodeText } from '../../../text.js'
 import { Security } from '../../security/index.js'
 import { Servers } from '../bind.js'
 import { EVERYWHERE, admitsHost, originOf, refusalReason } from '../hosts.js'
@@ -72,7 +72,7 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
     let body
     try {
       bytes = await bodyOf(request)
-      body = jsonText(bytes)
+      body = decodeText(bytes)
     } catch (error) {
       return refusal(bytes ? 400 : 413, error.message)
     }
