@@ -26,15 +26,11 @@ async function started(t, line) {
   return printed
 }
 
-/** @param {string} warnings */
-const ignoredIn = (warnings) =>
-  [...warnings.matchAll(/fields are ignored: (.*)/g)].flatMap(([, all]) => all.split(', '))
-
 /** @param {object[]} records */
 const linesOf = (...records) => records.map((record) => `${JSON.stringify(record)}\n`).join('')
 
-const ABOUT_DATA_OR_ACCESS =
-  'data-dir load definitions journal to host tls-cert tls-key user journal-user source-user ca source-ca'.split(' ')
+/** @param {string} flag */
+const isOverridable = (flag) => flag.endsWith('port') || ['brokers', 'kafka-version', 'rabbitmq-version'].includes(flag)
 
 test('each flag that is given twice gets a warning or is refused, unless it is repeatable', async () => {
   for (const [command, { flags }] of Object.entries({ '': CLUSTER, ...CLUSTER.commands })) {
@@ -45,7 +41,7 @@ test('each flag that is given twice gets a warning or is refused, unless it is r
       for (const name of singles)
         assert.match((await run([command, ...twice(name)].join(' '), { status: 2 })).err, /is given twice/)
     } else {
-      const refused = singles.filter((name) => ABOUT_DATA_OR_ACCESS.includes(name))
+      const refused = singles.filter((name) => !isOverridable(name))
       const runTwice = (/** @type {string[]} */ some, status = 0) =>
         run([command, ...some.flatMap(twice), '--help'].join(' ').trim(), { status })
       for (const name of refused) assert.match((await runTwice([name], 2)).err, /^tabmq: --\S+ is given twice/)
@@ -121,20 +117,24 @@ test('a command names the flags that lose their effect, and text in another enco
     [produce, /not UTF-8/, Buffer.from('69643dc8abb1e6b5bf2c6f6b0d0a', 'hex')],
     [produce, /not UTF-8/, Buffer.from('déjà vu\n', 'latin1')],
     [`${produce} --keep-bom`, /^$/, Buffer.from('0000000007c8abb1e6b5bf2c6f6b0a', 'hex')],
-    [`${produce} --json`, /has a field twice/, '{"value":"a","value":"b"}'],
     [`${produce} --json`, /^$/, '{"value":"a","headers":[{"key":"value","value":"b"}]}'],
-    [`${send} limited --json`, /some propertyTypes/, '{"value":"a","properties":{},"propertyTypes":"junk"}'],
     [produce, /^$/, 'déjà vu, déjà vu\n'],
   ]))
     assert.match((await run(line, { input })).err, warning, line)
 })
 
-test('produce uses each field of a line, or names it once', async (t) => {
+test('produce uses each field of a line, or refuses the line', async (t) => {
   const cluster = await open(t, { brokers: 1, config: { 'num.partitions': 3 } })
   const at = `--json --bootstrap-server ${(await cluster.listen({ port: 0 }))[0]}`
   const odd = { topic: 'other', Key: 'k', value: 'v', valueType: 'T', headers: [{ key: 'h', vaule: 'x' }] }
-  const { err } = await run(`produce --topic t ${at}`, { input: linesOf(odd, odd, { ...odd, partition: '1' }) })
-  assert.deepEqual(ignoredIn(err), ['topic', 'Key', 'valueType', 'headers.vaule', 'partition'])
+  for (const [input, refusal] of /** @type {[string, RegExp][]} */ ([
+    [linesOf(odd), /can't be sent: topic, Key, valueType, headers\.vaule\b/],
+    [linesOf({ value: 'v', partition: '1' }), /can't be sent: partition\b/],
+    [linesOf({ value: 'a', valueBase64: 'Yg==' }), /both value and valueBase64/],
+    ['{"value":"a","value":"b"}', /has a field twice/],
+  ]))
+    assert.match((await run(`produce --topic t ${at}`, { input, status: 1 })).err, refusal)
+  assert.ok(!(await cluster.kafka().admin().listTopics()).includes('t'))
 
   const keep = `${at} --property parse.partition=true --property parse.timestamp=true`
   const input = linesOf(...[0, 1, 2].map((partition) => ({ topic: 'a', partition, key: 'k', value: 'v' })))
@@ -145,7 +145,7 @@ test('produce uses each field of a line, or names it once', async (t) => {
       .split(/(?<=\n)/)
       .sort()
       .join('')
-  await run(`produce --topic b ${keep}`, { input })
+  await run(`produce --topic b ${keep}`, { input: input.replaceAll('"topic":"a",', '') })
   const lines = await consume('b')
   assert.deepEqual(lines.match(/(?<="partition":)\d/g), ['0', '1', '2'])
   assert.equal((await run(`produce --topic c ${keep}`, { input: lines })).err, '')
@@ -199,33 +199,43 @@ test('a moved message keeps its properties, the types of its headers, and its bo
 
 test('queues --send warns once of each property by which a message can be lost', async (t) => {
   const { amqpUrl } = await listening(t)
-  const harmless = [{ deliveryMode: 2, expiration: null }, { expiration: 'soon' }]
+  const harmless = [{ deliveryMode: 2, expiration: null }, { deliveryMode: 0 }]
   const losing = [{ expiration: '500' }, { deliveryMode: 1 }, { expiration: 0, deliveryMode: 1 }]
   const input = linesOf(...[...harmless, ...losing].map((properties) => ({ value: 'a', properties })))
 
   const { err } = await run(`queues --url ${amqpUrl} --json --send orders`, { input })
 
   const [ignored, expiring, transient, ...others] = err.trim().split('\n')
-  assert.match(ignored, /Line 2.*ignored: properties\.expiration/)
+  assert.match(ignored, /Line 2.*properties\.deliveryMode is left out/)
   assert.match(expiring, /Line 3.*dropped when it expires/)
   assert.match(transient, /Line 4.*not persistent/)
   assert.deepEqual(others, [])
 })
 
-test('queues --send takes edited lines, and names what it leaves out', async (t) => {
+test('queues --send takes edited lines, and refuses one whose content would be lost', async (t) => {
   const { amqpUrl } = await listening(t)
   const queues = `queues --url ${amqpUrl} --json`
-  const refused = { userId: 'ann', replyTo: 'amq.rabbitmq.reply-to', expiration: 'soon', deliveryMode: 7 }
   const wrong = { priority: 300, appId: 5, messageId: 'x'.repeat(256), content_type: 'text/plain' }
-  const headers = { CC: ['orders'], huge: 'x'.repeat(200_000), rounded: 2 ** 60, grown: 300, edited: 2, raw: '\ufffd' }
+  for (const [fields, refusal] of /** @type {[object, RegExp][]} */ ([
+    [{ key: 'k', routingKey: 'r', properties: 'x' }, /can't be sent: key, routingKey, properties\b/],
+    [
+      { properties: wrong },
+      /sent: properties.priority, properties.appId, properties.messageId, properties.content_type/,
+    ],
+    [{ properties: { expiration: 'soon', headers: 1 } }, /sent: properties.expiration, properties.headers/],
+    [{ properties: { headers: { huge: 'x'.repeat(200_000), rounded: 2 ** 60 } } }, /headers.huge, .*headers.rounded/],
+    [{ properties: {}, propertyTypes: 'junk' }, /some propertyTypes/],
+  ])) {
+    const input = linesOf({ value: 'lost', ...fields })
+    assert.match((await run(`${queues} --send orders`, { input, status: 1 })).err, refusal)
+  }
+
+  const headers = { CC: ['orders'], grown: 300, edited: 2, raw: '\ufffd' }
   const propertyTypes = { headers: { grown: 'byte', edited: 'long 9007199254740993', raw: 'string /w==' } }
-  const line = { key: 'k', routingKey: 'r', value: 'a', properties: { ...refused, ...wrong, headers }, propertyTypes }
-  const { err } = await run(`${queues} --send orders`, { input: linesOf(line, line, { value: 'b', properties: 'x' }) })
-  const names = [...Object.keys({ ...refused, ...wrong }), 'headers.CC', 'headers.huge', 'headers.rounded']
-  assert.deepEqual(
-    ignoredIn(err).sort(),
-    ['key', 'routingKey', 'properties', ...names.map((name) => `properties.${name}`)].sort(),
-  )
+  const line = { value: 'a', properties: { userId: 'ann', replyTo: 'amq.rabbitmq.reply-to', headers }, propertyTypes }
+  const consumed = { topic: 't', partition: 0, offset: '0', timestamp: '1', key: null, value: 'b', headers: [] }
+  const { err } = await run(`${queues} --send orders`, { input: linesOf(line, line, consumed) })
+  assert.deepEqual(err.match(/(?<=properties\.)\S+(?= is left out)/g), ['userId', 'replyTo', 'headers.CC'])
   const { out } = await run(`${queues} --read orders`)
   const [first, ...others] = out
     .trim()

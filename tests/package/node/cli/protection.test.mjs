@@ -24,6 +24,8 @@ test('the command refuses a flag that it would drop, before it writes anything',
     [/--user: protects no port.* tls is not set/, '--config', 'listeners=SASL_SSL://:0', ...user, ...stored],
     [/--tls-cert: protects no port/, '--listener', 'SASL_PLAINTEXT:0', ...user, ...tls, ...stored],
     [/--listener: has its own protocol/, '--listener', 'PLAINTEXT:0', '--config', 'listeners=SSL://:0', ...stored],
+    [/--profile is given twice/, '--port', '0', '--profile', 'kafka', '--profile', 'test', '--config-file', project],
+    [/log.dirs would keep no data/, '--port', '0', '--config', 'log.dirs=/var/lib/kafka'],
     [/--load is given twice/, '--port', '0', '--load', 'a.zip', '--load', 'b.zip', ...stored],
   ]))
     assert.match(await refusalOf(t, 2, ...flags), reason)

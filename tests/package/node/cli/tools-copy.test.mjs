@@ -121,9 +121,10 @@ test('decoded records are copied byte for byte', async (t) => {
   assert.equal(withoutTopic(copy), withoutTopic(source))
 
   const typed = ['Deleted', 'Unknown'].map((valueType) => JSON.stringify({ value: { id: '7' }, valueType }))
-  const ignored = await produce('typed', typed.join('\n'), `${registry} --property value.schema.id=${id}`)
-  assert.match(ignored, /^.*Line 2.*valueType is ignored.*\n$/)
-  assert.deepEqual((await consume('typed', registry)).match(/(?<="valueType":")\w+/g), ['Deleted', 'Created'])
+  const withSchema = `${registry} --property value.schema.id=${id}`
+  assert.match(await produce('typed', typed[1], withSchema, 1), /valueType does not name one message/)
+  await produce('typed', typed[0], withSchema)
+  assert.deepEqual((await consume('typed', registry)).match(/(?<="valueType":")\w+/g), ['Deleted'])
 })
 
 test('numbers, and bytes that were not decoded, keep their bytes', async (t) => {

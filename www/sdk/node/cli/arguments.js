@@ -3,7 +3,8 @@ import { parseArgs } from 'node:util'
 import { PORT_MAX } from '../../base/index.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
-const ABOUT_DATA_OR_ACCESS = /^(data-dir|load|definitions|journal|to|host|tls-(cert|key)|(\w+-)?(user|ca))$/
+/** The flags that an argument added to a script may override. They decide nothing about data or access. */
+const OVERRIDABLE = /^brokers$|\b(port|version)$/
 
 /** An error that ends the command with its message, and without a stack. */
 export class CommandError extends Error {
@@ -103,8 +104,8 @@ export function read(config, fail = wrong) {
 }
 
 /**
- * Refuses a flag about data or access that is given with different values, and warns of any other. It quotes no value,
- * because that may be a password.
+ * Refuses a flag that is given with different values, unless it can be overridden. It quotes no value, because that may
+ * be a password.
  * @param {import('node:util').ParseArgsConfig} config
  * @param {typeof wrong} fail
  */
@@ -113,7 +114,7 @@ function checkRepeats(config, fail) {
   for (const [flag, { multiple }] of Object.entries(config.options ?? {})) {
     const values = new Set(given.filter(({ name }) => name === flag).map(({ value }) => value))
     if (values.size < 2 || multiple) continue
-    if (ABOUT_DATA_OR_ACCESS.test(flag)) fail(`--${flag} is given twice`)
+    if (!OVERRIDABLE.test(flag)) fail(`--${flag} is given twice`)
     console.warn(`tabmq: --${flag} is given more than once, and only the last value is used`)
   }
 }

@@ -98,6 +98,8 @@ export function encoderOf(part, topic, values, properties) {
         const messageOfLine =
           isTypeByUser && loaded.type === 'PROTOBUF' ? messageNamed(loaded, String(type)) : undefined
         const named = message ?? messageOfLine
+        if (isTypeByUser && !named && loaded.type === 'PROTOBUF')
+          throw new Error(`its ${part}Type does not name one message of the schema`)
         if (isTypeByUser && !messageOfLine)
           note(`its ${part}Type is ignored, because it does not name one message of the schema`)
         else if (isTypeByUser && messageNamed(loaded, String(named)) !== messageOfLine)

@@ -1,6 +1,7 @@
 // Parses a line of input into a message.
 import { isUtf8 } from 'node:buffer'
 import { timeOf } from '../../../base/index.js'
+import { withShortList } from '../../config/config-names.js'
 import { copyOfNumber } from './copying.js'
 import { isNumberType } from './numbers.js'
 import { wrong } from './usage.js'
@@ -21,8 +22,12 @@ import { wrong } from './usage.js'
  * @typedef {(line: Buffer, note: Note, encoders: { key?: Encoder, value?: Encoder }) => Message} Parse
  */
 
-/** The most ignored fields that are named in warnings. */
+/** A line with more fields is not searched for repeated ones, which takes quadratic time. It has unknown ones. */
 const FIELDS_MAX = 1000
+/** These say where `consume` has read a record. */
+const RECORD_ORIGIN = ['topic', 'partition', 'offset']
+/** These say where `queues` has read a message. */
+const MESSAGE_ORIGIN = ['exchange', 'routingKey', 'redelivered']
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 /** Matches the byte order mark of UTF-8 or UTF-16 in bytes that were read as Latin-1. */
 const BYTE_ORDER_MARK = /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/
@@ -111,16 +116,13 @@ export function textParser(properties, keepsMark) {
   }
 }
 
-/** Makes a function that warns of the fields that have no effect, and names each one once. */
-export function fieldReporter() {
-  /** @type {Set<string>} */
-  const reported = new Set()
-  return (/** @type {string[]} */ fields, /** @type {Note} */ note) => {
-    const newFields = [...new Set(fields)].filter((name) => !reported.has(name))
-    if (newFields.length === 0 || reported.size > FIELDS_MAX) return
-    for (const name of newFields) reported.add(name)
-    note(`these fields are ignored: ${newFields.join(', ')}`)
-  }
+/**
+ * Refuses a line that has fields whose content would be lost.
+ * @param {string[]} fields
+ */
+export function refuseFields(fields) {
+  if (fields.length > 0)
+    throw new Error(`these fields can't be sent: ${withShortList([...new Set(fields)].join(', '))}`)
 }
 
 /**
@@ -132,6 +134,15 @@ export const otherFields = (record, used) =>
   Object.entries(record).flatMap(([name, value]) =>
     used.includes(name) || value === null || (Array.isArray(value) && value.length === 0) ? [] : name,
   )
+
+/**
+ * The fields that only say where and when a line was read.
+ * @param {Line} record
+ */
+export const originFields = (record) => [
+  ...(RECORD_ORIGIN.every((name) => name in record) ? [...RECORD_ORIGIN, 'timestamp'] : []),
+  ...(MESSAGE_ORIGIN.every((name) => name in record) ? MESSAGE_ORIGIN : []),
+]
 
 /**
  * The fields from which a key or value is made.
@@ -158,19 +169,17 @@ export function fieldsOfPart(record, part, encoder) {
  */
 export function recordParser(properties, topic) {
   const timestamps = properties.choice('parse.timestamp', ['true', 'false'])
-  const report = fieldReporter()
   return (line, note, encoders) => {
     const { record, ...message } = parseJson(line, note, encoders, properties)
     const partition = Number.isInteger(record.partition) ? Number(record.partition) : undefined
     const used = ['headers', 'timestamp', ...(partition === undefined ? [] : ['partition'])]
     used.push(...fieldsOfPart(record, 'key', encoders.key), ...fieldsOfPart(record, 'value', encoders.value))
-    // These fields only say where a record was read, so they get no warning.
-    if (['topic', 'partition', 'offset'].every((name) => name in record)) used.push('topic', 'offset')
+    used.push(...originFields(record))
     if (record.topic === topic) used.push('topic')
     const headerFields = /** @type {Line[]} */ (record.headers ?? []).flatMap((header) =>
       otherFields(header, ['key', 'valueBase64' in header ? 'valueBase64' : 'value']).map((name) => `headers.${name}`),
     )
-    report([...otherFields(record, used), ...headerFields], note)
+    refuseFields([...otherFields(record, used), ...headerFields])
     if (record.timestamp !== undefined && !timestamps)
       note('it gets a new timestamp. To keep its own, set the property parse.timestamp=true')
     return { ...message, partition, timestamp: timestamps === 'true' ? timestampIn(record) : undefined }
@@ -191,7 +200,7 @@ export function parseJson(line, note, encoders, properties) {
   const isRepeated = (/** @type {string} */ name) => text.indexOf(`"${name}"`) !== text.lastIndexOf(`"${name}"`)
   const names = Object.keys(record)
   if (names.length <= FIELDS_MAX && names.some(isRepeated) && membersOf(text).length > names.length)
-    note('it has a field twice, and only the last one is used')
+    throw new Error('it has a field twice')
   let headers = headersIn(record)
 
   /** @param {'key' | 'value'} part */
@@ -205,7 +214,7 @@ export function parseJson(line, note, encoders, properties) {
     const isFromConsume = isDecoded || record.offset !== undefined
     const rawBytes =
       base64In(record, `${part}Base64`) ?? (typeof plain === 'string' && !isDecoded ? utf8Of(plain) : null)
-    if (plain !== null && `${part}Base64` in record) note(`its ${part} is ignored beside ${part}Base64`)
+    if (plain !== null && `${part}Base64` in record) throw new Error(`it has both ${part} and ${part}Base64`)
     if (
       rawBytes &&
       (`${part}Base64` in record || !encoder || (isFromConsume && encoder.isEncoded?.(rawBytes, header)))

@@ -1,7 +1,7 @@
 // Parses a line of input into a message for a queue.
 import { bytesOfProperties } from './amqp-properties.js'
 import { bufferOf } from './output.js'
-import { encoded, fieldReporter, fieldsOfPart, otherFields, parseJson } from './parsing.js'
+import { encoded, fieldsOfPart, originFields, otherFields, parseJson, refuseFields } from './parsing.js'
 
 /**
  * @import { OutgoingMessage } from '../../migrate/rabbitmq/publisher.js'
@@ -17,8 +17,6 @@ const TRANSIENT = 1
 const PERSISTENT = 2
 /** RabbitMQ's limit of ten years. */
 const EXPIRATION_MS_MAX = 315_360_000_000
-/** These say where a message was read. */
-const ORIGIN_FIELDS = ['exchange', 'routingKey', 'redelivered']
 
 /**
  * @param {boolean} isJson
@@ -31,9 +29,8 @@ export function messageParser(isJson, sender) {
     exchange: '',
     key: Buffer.from(queue),
     isMandatory: true,
-    properties: propertiesOf({}, sender, []),
+    properties: propertiesOf({}, sender, () => {}),
   }
-  const report = fieldReporter()
   return (line, note) => {
     const json = isJson ? parseJson(line, note, { value: encoder }, properties) : undefined
     const body = json ? json.value : encoded(line, note, encoder)
@@ -41,27 +38,11 @@ export function messageParser(isJson, sender) {
     if (!json) return { ...defaults, body: bufferOf(body) }
 
     const { record } = json
-    const origin = ORIGIN_FIELDS.every((name) => name in record) ? ORIGIN_FIELDS : []
     const propertyFields = isTable(record.properties) ? ['properties', 'propertyTypes'] : []
-    const ignored = otherFields(record, [...fieldsOfPart(record, 'value', encoder), ...origin, ...propertyFields])
-    const message = { ...defaults, body: bufferOf(body), properties: propertiesOf(record, sender, ignored) }
-    report(ignored, note)
-    if (isTable(record.properties)) warnOfPossibleLoss(record.properties, ignored, note)
-    return message
+    const used = [...fieldsOfPart(record, 'value', encoder), ...originFields(record), ...propertyFields]
+    refuseFields(otherFields(record, used))
+    return { ...defaults, body: bufferOf(body), properties: propertiesOf(record, sender, note) }
   }
-}
-
-/**
- * Input that was written for 0.6.0 may have these fields without meaning them, because that release sent only the body.
- * @param {Line} properties
- * @param {string[]} ignored
- * @param {Note} note
- */
-function warnOfPossibleLoss({ expiration = null, deliveryMode }, ignored, note) {
-  if (expiration !== null && !ignored.includes('properties.expiration'))
-    note('the message is dropped when it expires. To keep it, remove properties.expiration')
-  if (deliveryMode === TRANSIENT)
-    note('the message is not persistent, so a restart can lose it. To keep it, remove properties.deliveryMode')
 }
 
 /**
@@ -73,27 +54,41 @@ const isTable = (value) => typeof value === 'object' && value !== null && !Array
 /**
  * @param {Line} record
  * @param {Sender} sender
- * @param {string[]} ignored gets the names of what is left out
+ * @param {Note} note
  */
-function propertiesOf(record, { username, bytesMax }, ignored) {
+function propertiesOf(record, { username, bytesMax }, note) {
   const given = isTable(record.properties) ? { ...record.properties } : {}
   /**
    * @param {Line} table
    * @param {string} name
    */
   function drop(table, name, path = 'properties') {
-    if ((table[name] ?? null) !== null) ignored.push(`${path}.${name}`)
+    if ((table[name] ?? null) !== null) note(`${path}.${name} is left out`)
     delete table[name]
   }
-  // The server would refuse these.
+  // The server would refuse these, and the message is whole without them.
   if (given.userId !== username) drop(given, 'userId')
   if (given.replyTo === 'amq.rabbitmq.reply-to') drop(given, 'replyTo')
-  if (!/^\d+$/.test(String(given.expiration)) || Number(given.expiration) > EXPIRATION_MS_MAX) drop(given, 'expiration')
-  else given.expiration = String(given.expiration)
-  if (![TRANSIENT, PERSISTENT].some((mode) => mode === given.deliveryMode)) drop(given, 'deliveryMode')
-  given.deliveryMode ??= PERSISTENT
+  if (given.deliveryMode !== TRANSIENT && given.deliveryMode !== PERSISTENT) drop(given, 'deliveryMode')
   // The server would send copies to the queues that these headers name.
   if (isTable(given.headers)) for (const name of ['CC', 'BCC']) drop(given.headers, name, 'properties.headers')
-  else drop(given, 'headers')
-  return bytesOfProperties(given, Object(record).propertyTypes, bytesMax, (name) => void ignored.push(name))
+
+  const expiration = (given.expiration ?? null) === null ? null : String(given.expiration)
+  const deliveryMode = given.deliveryMode ?? PERSISTENT
+  const headers = given.headers ?? {}
+  const isValid = {
+    expiration: expiration === null || (/^\d+$/.test(expiration) && Number(expiration) <= EXPIRATION_MS_MAX),
+    headers: isTable(headers),
+  }
+  refuseFields(Object.entries(isValid).flatMap(([name, is]) => (is ? [] : `properties.${name}`)))
+
+  /** @type {string[]} */
+  const unfit = []
+  const all = { ...given, expiration, deliveryMode, headers }
+  const bytes = bytesOfProperties(all, Object(record).propertyTypes, bytesMax, (name) => void unfit.push(name))
+  refuseFields(unfit)
+  if (expiration !== null) note('the message is dropped when it expires. To keep it, remove properties.expiration')
+  if (deliveryMode === TRANSIENT)
+    note('the message is not persistent, so a restart can lose it. To keep it, remove properties.deliveryMode')
+  return bytes
 }
