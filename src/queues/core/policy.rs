@@ -65,6 +65,11 @@ fn refuse(why: String) -> Error {
 }
 
 impl Policy {
+    /// True if a policy's definition may have this key.
+    pub fn is_known_key(key: &str) -> bool {
+        is_valid(key, &Value::text("")).is_some()
+    }
+
     /// Checks a policy.
     pub fn new(
         pattern: &str,

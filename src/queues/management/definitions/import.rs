@@ -349,13 +349,10 @@ impl Import<'_> {
         match stored {
             Ok(_) => Ok(()),
             Err(error) if error.text.contains("takes too many steps") => self.skip(error.text),
-            // A plugin may know the key, and PCRE the pattern.
-            Err(error)
-                if error.text.contains("not a recognised policy setting")
-                    || lacks_pattern(fields) =>
-            {
+            Err(error) if error.text.contains("not a recognised") && is_of_plugin(fields) => {
                 self.skip(one_line(&error))
             }
+            Err(error) if lacks_pattern(fields) => self.skip(one_line(&error)),
             Err(error) => Err(error),
         }
     }
@@ -556,6 +553,18 @@ impl Import<'_> {
 
 const RESERVED: &str = "names that begin with 'amq.' are reserved";
 
+/// True if tabmq knows none of a policy's keys. Skipping one with a known key could lose messages,
+/// such as those for its dead-letter exchange.
+fn is_of_plugin(policy: Fields) -> bool {
+    policy.0["definition"].as_object().is_some_and(|keys| {
+        !keys.is_empty()
+            && !keys
+                .keys()
+                .any(|key| tabmq_queues::Policy::is_known_key(key))
+    })
+}
+
+/// True for a pattern that only PCRE may know.
 fn lacks_pattern(policy: Fields) -> bool {
     policy.0["pattern"]
         .as_str()

@@ -93,6 +93,11 @@ fn a_wrong_item_is_named_and_nothing_changes() {
             json!({ "max-length": -1 }),
             "policies[0] 'short': Validation failed: ",
         ),
+        (
+            "/policies/0/definition",
+            json!({ "dead-letter-exchange": "events", "max-lenght": 5 }),
+            "max-lenght is not a recognised policy setting",
+        ),
         ("/exchanges/0/type", json!("topik"), "exchange type 'topik'"),
         (
             "/exchanges/0/type",
