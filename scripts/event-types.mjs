@@ -18,12 +18,12 @@ const GENERATED = '// Generated from src/base/event.rs by scripts/event-types.mj
 const END = '// End of the generated part.'
 
 /** The fields that the host adds to each event. */
-const ADDED = ['type', 'at', 'broker', 'frequent', 'coded']
+const ADDED = ['type', 'at', 'broker', 'frequent']
 const NUMBER = /^([iu](8|16|32|64|size)|BrokerId|Generation|Offset|PartitionIndex|ProducerId|\w+Epoch)$/
 /** @type {Record<string, string>} */
 const OTHERS = {
   bool: 'boolean',
-  Coded: 'Coded',
+  'Box<Coded>': 'Coded',
   String: 'string',
   "&'static str": 'string',
   TopicName: 'string',
@@ -49,12 +49,6 @@ export async function generate(source) {
     const taken = fields.find((field) => ADDED.includes(field.name))
     if (taken) throw new Error(`Rename the field \`${taken.name}\` of ${name}: the host adds one of that name`)
   }
-  const withCodes = /fn coded_reason\([^]*?=> Some/.exec(source)?.[0] ?? ''
-  for (const { name, fields } of events)
-    if (withCodes.includes(`Self::${name} `))
-      fields.push({ name: 'coded', type: 'Coded', doc: ['`reason` as a code with values.'], fields: [] })
-  const full = { name: 'coded', type: 'Option<Coded>', doc: ['In Node: what is full, and what helps.'], fields: [] }
-  events.find(({ name }) => name === 'StorageFull')?.fields.push(full)
   const types = await readFile(TYPES, 'utf8')
   const from = types.indexOf(GENERATED)
   const to = types.indexOf(END)
@@ -91,7 +85,8 @@ function itemsOf(source, head) {
       into.push(item)
       doc = []
       if (opens) into = item.fields
-    } else if (line && !line.startsWith('//')) throw new Error(`Teach scripts/event-types.mjs this line: ${line}`)
+    } else if (line && !/^(\/\/|#\[serde\(skip_serializing_if)/.test(line))
+      throw new Error(`Teach scripts/event-types.mjs this line: ${line}`)
   }
   return items
 }

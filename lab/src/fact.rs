@@ -99,7 +99,6 @@ pub enum FactKind {
     },
     Event {
         event: Box<ClusterEvent>,
-        coded: Option<Box<Coded>>,
     },
     /// A broker's or a client's process has a new state.
     Process {

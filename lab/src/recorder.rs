@@ -127,7 +127,6 @@ impl Recorder {
                     Node::Broker(broker),
                     Vec::new(),
                     FactKind::Event {
-                        coded: world.code_of(&event).cloned().map(Box::new),
                         event: Box::new(event),
                     },
                 ));

@@ -3,6 +3,7 @@
 
 use serde::Serialize;
 
+use crate::coded::Coded;
 use crate::types::{
     BrokerId, Generation, LeaderEpoch, Offset, PartitionEpoch, PartitionIndex, ProducerEpoch,
     ProducerId, TopicName, TopicPartition,
@@ -287,6 +288,8 @@ pub enum ClusterEvent {
         bytes_cut: u64,
         /// The damage, in words.
         reason: String,
+        /// `reason` as a code with values.
+        coded: Box<Coded>,
     },
     /// A closed segment in this broker's storage is damaged. If other replicas are in sync, one of
     /// them becomes leader, and this broker fetches the records again. Otherwise reads of the
@@ -317,6 +320,8 @@ pub enum ClusterEvent {
         members: Vec<GroupMember>,
         /// The reason for the change, in words.
         reason: String,
+        /// `reason` as a code with values.
+        coded: Box<Coded>,
     },
     /// A group has committed an offset, or a new coordinator has loaded it. Frequent.
     OffsetsCommitted {
@@ -341,6 +346,8 @@ pub enum ClusterEvent {
         count: i64,
         /// The reason, in words, or Kafka's name of the error.
         reason: String,
+        /// `reason` as a code with values.
+        coded: Box<Coded>,
     },
     /// The records of a partition that a share group has begun to read and not finished, from the
     /// partition's leader. Frequent.
@@ -392,10 +399,16 @@ pub enum ClusterEvent {
     StorageFailed {
         /// The storage's error message.
         reason: String,
+        /// `reason` as a code with values.
+        coded: Box<Coded>,
     },
     /// The browser's quota, the disk or the memory is full: this broker refuses records of clients
     /// until there is room.
-    StorageFull,
+    StorageFull {
+        /// In Node: what is full, and what helps.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        coded: Option<Box<Coded>>,
+    },
     /// This broker's storage has room again.
     StorageHasRoom,
     /// This broker closed a connection because of an invalid request.
@@ -462,20 +475,12 @@ enum StateKind {
 }
 
 impl ClusterEvent {
-    /// The reason of an event for which its broker has a code.
-    pub fn coded_reason(&self) -> Option<&str> {
-        match self {
-            Self::LogRecovered { reason, .. }
-            | Self::GroupState { reason, .. }
-            | Self::DeadLettersLost { reason, .. }
-            | Self::StorageFailed { reason } => Some(reason),
-            _ => None,
+    /// A `StorageFailed` with this reason.
+    pub fn storage_failed(coded: Coded) -> Self {
+        Self::StorageFailed {
+            reason: coded.text.clone(),
+            coded: Box::new(coded),
         }
-    }
-
-    /// True if the event reports a current state, so that only the latest one of its kind matters.
-    pub fn is_frequent(&self) -> bool {
-        self.state_key().is_some()
     }
 
     /// The state that a frequent event reports. `None` for a discrete event. Only this function

@@ -209,19 +209,6 @@ impl Mutation {
         Mutation::ReleaseArchives,
         Mutation::RedeliveryNotCounted,
     ];
-    /// The bugs that the simulator seldom reaches. Each has its own test, which switches it on and
-    /// runs in `cargo test`.
-    pub const RARE: [Mutation; 9] = [
-        Mutation::EligibleAfterUncleanShutdown,
-        Mutation::SureWithoutMajority,
-        Mutation::SessionForgetsHighWatermark,
-        Mutation::RefusedRequestClosesPeer,
-        Mutation::FetchWithoutLeaderEpoch,
-        Mutation::StaleLookupStalls,
-        Mutation::UnstableOffsets,
-        Mutation::LastAssignmentCounts,
-        Mutation::DeposedMeansNotAppended,
-    ];
 }
 
 /// True while this bug is switched on.

@@ -84,21 +84,6 @@ impl Skew {
     }
 }
 
-/// A state machine that needs dates. Its host passes `now` with each input, and sets the skew
-/// before.
-pub trait Skewed {
-    /// The last skew that was set. At first both clocks are the same.
-    fn skew(&self) -> Skew;
-    /// Cheap if the skew is the same as before.
-    fn set_skew(&mut self, skew: Skew);
-}
-
-/// Something that knows the current time.
-pub trait Dated {
-    /// The current time by the wall clock.
-    fn date(&self) -> Instant;
-}
-
 /// Deadlines, at most one per key.
 #[derive(Debug, Clone)]
 pub struct Timers<K> {
@@ -177,13 +162,6 @@ pub fn earliest(a: Option<Instant>, b: Option<Instant>) -> Option<Instant> {
         (Some(a), Some(b)) => Some(a.min(b)),
         (a, b) => a.or(b),
     }
-}
-
-/// The least time between two passes over all of a node's or a client's partitions. With a pass in
-/// each turn, work that takes a turn for each partition would cost the square of their number. Zero
-/// for few partitions.
-pub fn sweep_pause(partitions: usize) -> Duration {
-    Duration::from_millis(partitions as u64 / 32)
 }
 
 #[cfg(test)]

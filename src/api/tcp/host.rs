@@ -14,7 +14,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use tabmq_base::config::BrokerConfig;
-use tabmq_base::time::{Instant, Skew, Skewed};
+use tabmq_base::time::{Instant, Skew};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::{Broker, Conn, Input, Output};
 use tabmq_effects::Lane;
@@ -148,15 +148,15 @@ impl Cluster {
         }
 
         let seed = RandomState::new().hash_one(id.0);
-        let mut broker = tabmq_broker::start(
+        let mut broker = Broker::with_skew(
             config,
-            storage.recovered(),
+            storage.recovered().into(),
             seed,
             now(),
             read_skew(Skew::default()),
         );
         if self.has_test_profile {
-            tabmq_broker::use_test_profile(&mut broker);
+            broker.use_test_profile();
         }
 
         self.nodes.insert(

@@ -427,13 +427,12 @@ impl BrokerConfig {
     fn effective(&self, name: &'static str) -> Cow<'_, str> {
         self.value(name).unwrap_or_default()
     }
-}
 
-/// Gives a broker that has not started the defaults from before Kafka 4.0. It is a free function,
-/// because a method would become part of the released type's API.
-pub fn use_kafka_3_defaults(config: &mut BrokerConfig) {
-    config.has_kafka_3_defaults = true;
-    config.values = Values::of(config);
+    /// Gives a broker that has not started the defaults from before Kafka 4.0.
+    pub fn use_kafka_3_defaults(&mut self) {
+        self.has_kafka_3_defaults = true;
+        self.values = Values::of(self);
+    }
 }
 
 /// Normalizes a dynamic value. `None` if it is invalid.

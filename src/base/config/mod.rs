@@ -29,7 +29,7 @@ mod topics;
 use crate::coded;
 use crate::coded::Coded;
 
-pub use broker::{BrokerConfig, use_kafka_3_defaults};
+pub use broker::BrokerConfig;
 pub use client_metrics::{check_client_metrics, client_metrics_entries};
 pub use group::{
     ConsumerGroupConfig, DeadLetterConfig, GroupConfig, ShareGroupConfig, ShareStart,

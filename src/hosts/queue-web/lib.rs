@@ -12,7 +12,7 @@ use bytes::Bytes;
 use wasm_bindgen::prelude::*;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant, Skewed};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
 use tabmq_queue_server::{

@@ -18,15 +18,15 @@ use web_sys::{MessageEvent, MessagePort};
 
 use tabmq_base::coded::Coded;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant, Skewed};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, TopicName};
 use tabmq_broker::SEND_BUFFER_BYTES;
+use tabmq_client::RecordOutcome;
 use tabmq_client::{
     CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, FailureKind, NetOutput,
     PartitionMeta, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerReply,
     TransactionalOptions, partition_of_key,
 };
-use tabmq_client::{RecordOutcome, SendControl};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::error::wire_name;
 

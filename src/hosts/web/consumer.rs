@@ -12,8 +12,8 @@ use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{Generation, TopicName, TopicPartition};
 use tabmq_client::{
-    Assignor, Consumer, ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply,
-    DeliveryControl, FetchedBatch, GroupProtocol, Strategy,
+    Assignor, Consumer, ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, FetchedBatch,
+    GroupProtocol, Strategy,
 };
 use tabmq_protocol::error::wire_name;
 

@@ -9,7 +9,7 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::types::{Offset, TopicName};
-use tabmq_client::{BatchCall, BatchClient, BatchReply, Bound, CopierCall, CopierReply, Writes};
+use tabmq_client::{Bound, Copier, CopierCall, CopierReply, Writes};
 use tabmq_files::{log_end, without};
 
 use super::args::FromJs;
@@ -19,7 +19,7 @@ use super::client::{Engine, ms, set};
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 pub struct CopierHost {
-    pub(super) engine: Rc<Engine<BatchClient>>,
+    pub(super) engine: Rc<Engine<Copier>>,
 }
 
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
@@ -33,7 +33,7 @@ impl CopierHost {
         connect: Function,
         transactional_id: Option<String>,
     ) -> Result<CopierHost, JsValue> {
-        let copier = BatchClient::new(FromJs::from_js(client)?, ms(patience_ms), transactional_id);
+        let copier = Copier::new(FromJs::from_js(client)?, ms(patience_ms), transactional_id);
         Ok(CopierHost {
             engine: Engine::new(copier, connect, |_| ()),
         })
@@ -62,8 +62,8 @@ impl CopierHost {
             bytes_max: Some(bytes_max),
             patience: Some(ms(patience_ms)),
         };
-        self.engine.promise(BatchCall::Basic(call), |reply| {
-            let BatchReply::Basic(CopierReply::Read(read)) = reply else {
+        self.engine.promise(call, |reply| {
+            let CopierReply::Read(read) = reply else {
                 return JsValue::NULL;
             };
             let object = Object::new();
@@ -89,13 +89,13 @@ impl CopierHost {
             _ => Bound::HighWatermark,
         };
         self.engine.promise(
-            BatchCall::ListOffset {
+            CopierCall::ListOffset {
                 topic: TopicName::from(topic),
                 partition,
                 bound,
             },
             |reply| {
-                let BatchReply::Offset(offset) = reply else {
+                let CopierReply::Offset(offset) = reply else {
                     return JsValue::NULL;
                 };
                 (offset.0 as f64).into()
@@ -117,29 +117,23 @@ impl CopierHost {
         let left_out = offsets_of(left_out).collect();
         let batches = without(&log.slice(..log_end(&log)), &left_out);
         self.engine.promise(
-            BatchCall::Basic(CopierCall::Append {
+            CopierCall::Append {
                 topic,
                 partition,
                 batches,
-            }),
-            |reply| {
-                matches!(
-                    reply,
-                    BatchReply::Basic(CopierReply::Appended { offsets_kept: true })
-                )
-                .into()
             },
+            |reply| matches!(reply, CopierReply::Appended { offsets_kept: true }).into(),
         )
     }
 
     /// Ends the transaction of the appends so far. Resolves when the partition has the marker.
     #[wasm_bindgen(js_name = endTransaction)]
     pub fn end_transaction(&self, topic: &str, partition: i32, commit: bool) -> Promise {
-        self.engine.done(BatchCall::Basic(CopierCall::End {
+        self.engine.done(CopierCall::End {
             topic: TopicName::from(topic),
             partition,
             commit,
-        }))
+        })
     }
 
     /// Gets the producer id of the transactional id, and resolves with `[id, epoch]`. Without a
@@ -148,8 +142,8 @@ impl CopierHost {
         let writes = transaction_timeout_ms
             .map(ms)
             .map_or(Writes::AtBaseOffsets, Writes::InTransactions);
-        self.engine.promise(BatchCall::Init(writes), |reply| {
-            let BatchReply::Producer(id, epoch) = reply else {
+        self.engine.promise(CopierCall::Init(writes), |reply| {
+            let CopierReply::Producer(id, epoch) = reply else {
                 return JsValue::NULL;
             };
             Array::of2(&(id.0 as f64).into(), &epoch.0.into()).into()
@@ -166,7 +160,7 @@ impl CopierHost {
         offsets: Vec<f64>,
     ) -> Promise {
         let offsets = partitions.into_iter().zip(offsets_of(offsets)).collect();
-        self.engine.done(BatchCall::Commit {
+        self.engine.done(CopierCall::Commit {
             group,
             topic: TopicName::from(topic),
             offsets,
@@ -175,7 +169,7 @@ impl CopierHost {
 
     /// Resolves when a partition may have committed records from its offset on, or after a second.
     pub fn poll(&self, topic: &str, offsets: Vec<f64>) -> Promise {
-        self.engine.done(BatchCall::Poll {
+        self.engine.done(CopierCall::Poll {
             topic: TopicName::from(topic),
             offsets: offsets_of(offsets).collect(),
         })
@@ -183,7 +177,7 @@ impl CopierHost {
 
     /// Closes the connections.
     pub fn close(&self) -> Promise {
-        self.engine.done(BatchCall::Basic(CopierCall::Close))
+        self.engine.done(CopierCall::Close)
     }
 }
 
@@ -191,7 +185,7 @@ impl CopierHost {
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = initOwnEpoch, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = initOwnEpoch))]
 pub fn init_own_epoch(copier: &CopierHost) -> Promise {
-    copier.engine.done(BatchCall::Init(Writes::InOwnEpoch))
+    copier.engine.done(CopierCall::Init(Writes::InOwnEpoch))
 }
 
 pub(super) fn offsets_of(numbers: Vec<f64>) -> impl Iterator<Item = Offset> {

@@ -1,5 +1,4 @@
-//! `DeliveryControl` for JavaScript. These are functions, because every method of `ConsumerHost`
-//! becomes a permanent part of the crate `tabmq`'s API.
+//! The consumer's calls for the JavaScript that runs a program's handlers in turns.
 
 use std::rc::Rc;
 
@@ -9,7 +8,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen_futures::future_to_promise;
 
 use tabmq_base::types::{TopicName, TopicPartition};
-use tabmq_client::{Consumer, ConsumerNotice, DeliveryControl};
+use tabmq_client::{Consumer, ConsumerNotice};
 use tabmq_protocol::error::wire_name;
 
 use super::client::{ms, set};
@@ -93,10 +92,10 @@ pub fn suspend_consumer(host: &ConsumerHost, is_suspended: bool) {
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = takeNotices))]
 pub fn take_notices(host: &ConsumerHost) -> Array {
     let notices = host.engine.machine.borrow_mut().take_notices(clock::now());
-    notices.iter().filter_map(notice_object).collect()
+    notices.iter().map(notice_object).collect()
 }
 
-fn notice_object(notice: &ConsumerNotice) -> Option<JsValue> {
+fn notice_object(notice: &ConsumerNotice) -> JsValue {
     let object = Object::new();
     let set_partition = |tp: &TopicPartition| {
         set(&object, "topic", &tp.topic.as_str().into());
@@ -148,8 +147,7 @@ fn notice_object(notice: &ConsumerNotice) -> Option<JsValue> {
             set_offset("offset", offset);
             "openTransaction"
         }
-        _ => return None,
     };
     set(&object, "kind", &kind.into());
-    Some(object.into())
+    object.into()
 }

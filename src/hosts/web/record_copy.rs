@@ -11,7 +11,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen_futures::{future_to_promise, spawn_local};
 
 use tabmq_base::types::{Compression, Offset, TopicName};
-use tabmq_client::{BatchCall, BatchClient, BatchReply};
+use tabmq_client::{Copier, CopierCall, CopierReply};
 use tabmq_files::copy::{
     Committed, Comparison, Difference, Goal, Outcome, Packing, Position, Rules, Side, Step,
 };
@@ -121,7 +121,7 @@ impl CopierHost {
 /// A partition up to an offset.
 #[derive(Clone)]
 struct Log {
-    engine: Rc<Engine<BatchClient>>,
+    engine: Rc<Engine<Copier>>,
     topic: TopicName,
     partition: i32,
     end: Offset,
@@ -144,13 +144,13 @@ impl Log {
             start,
             end: self.end,
         };
-        let call = BatchCall::ReadCommitted {
+        let call = CopierCall::ReadCommitted {
             topic: self.topic.clone(),
             partition: self.partition,
             offsets,
         };
         match Rc::clone(&self.engine).call(call).await? {
-            BatchReply::Committed(fetched) => Ok(fetched),
+            CopierReply::Committed(fetched) => Ok(fetched),
             _ => Err("a read has another result".into()),
         }
     }

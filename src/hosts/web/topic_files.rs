@@ -1,5 +1,5 @@
 //! Exports and imports topics in the page, in Kafka's file formats (`files`), through
-//! `client::BatchClient`. `www/sdk/files/` calls this module and stores the files; this module
+//! `client::Copier`. `www/sdk/files/` calls this module and stores the files; this module
 //! holds at most one response or one file in memory.
 
 use std::cell::{Cell, RefCell};
@@ -11,9 +11,7 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::types::{Offset, PartitionIndex, TopicName};
-use tabmq_client::{
-    BatchCall, BatchClient, BatchReply, Bound, CopierCall, CopierReply, ReadBatches,
-};
+use tabmq_client::{Bound, Copier, CopierCall, CopierReply, ReadBatches};
 use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader};
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::marker::is_filler;
@@ -48,7 +46,7 @@ impl CopierHost {
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 pub struct PartitionExport {
-    engine: Rc<Engine<BatchClient>>,
+    engine: Rc<Engine<Copier>>,
     topic: TopicName,
     partition: i32,
     segment_bytes: u64,
@@ -82,8 +80,8 @@ impl PartitionExport {
             bytes_max: None,
             patience: None,
         };
-        let reply = Rc::clone(&self.engine).call(BatchCall::Basic(call)).await?;
-        let BatchReply::Basic(CopierReply::Read(ReadBatches { bytes, from, .. })) = reply else {
+        let reply = Rc::clone(&self.engine).call(call).await?;
+        let CopierReply::Read(ReadBatches { bytes, from, .. }) = reply else {
             return Ok(None);
         };
 
@@ -129,13 +127,13 @@ impl PartitionExport {
     async fn high_watermark(&self) -> Result<Offset, JsValue> {
         let topic = self.topic.clone();
         let partition = self.partition;
-        let call = BatchCall::ListOffset {
+        let call = CopierCall::ListOffset {
             topic,
             partition,
             bound: Bound::HighWatermark,
         };
         match Rc::clone(&self.engine).call(call).await? {
-            BatchReply::Offset(offset) => Ok(offset),
+            CopierReply::Offset(offset) => Ok(offset),
             _ => Err(js_sys::Error::new("ListOffsets has returned no offset").into()),
         }
     }

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Instant, Skewed};
+use tabmq_base::time::Instant;
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
 use tabmq_controller::{Controller, ControllerRequestContext, Decision};
 use tabmq_effects::{Reply, ReplyToken, Turn};

@@ -22,11 +22,9 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{Offset, PartitionIndex, TopicId, TopicName, Uuid};
 use tabmq_controller::PartitionState;
-use tabmq_coordinator::transaction::is_getting_ready;
 use tabmq_effects::Reply;
 use tabmq_protocol::messages::{self, FetchRequest, ProduceRequest};
 use tabmq_protocol::{ErrorCode, Request, Response};
-use tabmq_quorum::Starting;
 
 use super::connections::Conn;
 use super::{Broker, RequestContext};
@@ -265,9 +263,7 @@ impl Broker {
             Wait::Group(group) => {
                 self.coordinators.groups.serves(group) != Err(ErrorCode::CoordinatorLoadInProgress)
             }
-            Wait::Producer(id) => {
-                !transactions.is_ending(id) && !is_getting_ready(transactions, id)
-            }
+            Wait::Producer(id) => !transactions.is_ending(id) && !transactions.is_getting_ready(id),
             Wait::Markers(id) => !transactions.is_ending(id),
         }
     }

@@ -16,8 +16,7 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName};
 use tabmq_controller::{ANONYMOUS, GROUP_VERSION, SHARE_VERSION};
-use tabmq_coordinator::transaction::ProducerHosts;
-use tabmq_coordinator::{ClientInfo, drop_late_offers};
+use tabmq_coordinator::ClientInfo;
 use tabmq_effects::{Call, Reply, ReplyToken, Turn};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
 use tabmq_protocol::messages::{
@@ -276,7 +275,7 @@ impl Broker {
                 .conn_of(token)
                 .is_some_and(|conn| self.connections.is_own_client(conn))
         {
-            drop_late_offers(&self.coordinators.groups, commit);
+            self.coordinators.groups.drop_late_offers(commit);
         }
 
         let turn = &mut Turn {

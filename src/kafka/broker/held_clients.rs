@@ -12,16 +12,10 @@ use super::Broker;
 /// correlation id.
 const CLIENT_ID_AT: usize = 8;
 
-/// Lets a host hold the clients' requests back. It is a trait so that the released `Broker` gets no
-/// new method.
-pub trait HoldClients {
+impl Broker {
     /// Serves only the clients with these ids. With `None`, it serves all again, including the
     /// requests that have waited.
-    fn hold_clients(&mut self, now: Instant, except: Option<Vec<String>>);
-}
-
-impl HoldClients for Broker {
-    fn hold_clients(&mut self, now: Instant, except: Option<Vec<String>>) {
+    pub fn hold_clients(&mut self, now: Instant, except: Option<Vec<String>>) {
         self.wake(now);
         if except.is_some() {
             // The hold stops only requests that are not decoded yet.

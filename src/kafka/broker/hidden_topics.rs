@@ -10,15 +10,9 @@ use tabmq_protocol::{ErrorCode, Request, Response};
 
 use super::{Broker, RequestContext, faults};
 
-/// Lets a host hide topics from TCP clients. It is a trait so that the released `Broker` gets no
-/// new method.
-pub trait HideTopics {
+impl Broker {
     /// Hides the journal, the topics that begin with `amq.stream.`, and those of `streams`.
-    fn hide_queue_topics(&mut self, streams: Vec<String>);
-}
-
-impl HideTopics for Broker {
-    fn hide_queue_topics(&mut self, streams: Vec<String>) {
+    pub fn hide_queue_topics(&mut self, streams: Vec<String>) {
         self.hidden_topics = Some(HiddenTopics(streams.into_iter().collect()));
     }
 }

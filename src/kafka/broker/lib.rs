@@ -58,24 +58,18 @@ use bytes::Bytes;
 
 pub use connections::{Conn, SEND_BUFFER_BYTES};
 pub use faults::{Fault, FaultFilters, FaultHit, FaultRule, FaultRules};
-pub use held_clients::HoldClients;
-pub use hidden_topics::HideTopics;
-pub use logins::OfferLogin;
-pub use metadata::auto_creating;
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
-pub use producer_hosts::{producer_host, set_ended_hosts};
-pub use progress::{GROUPLESS_SOFTWARE, Probe, Progress, progress};
+pub use progress::{GROUPLESS_SOFTWARE, Probe, Progress};
 pub use senders::Sender;
 pub use tabmq_replica::Trim;
-pub use test_profile::{TEST_PROFILE_CONFIGS, use_test_profile};
-pub use trimming::{LogList, end_delays, list_logs, trim_logs};
+pub use test_profile::TEST_PROFILE_CONFIGS;
+pub use trimming::LogList;
 
-use tabmq_base::coded::Coded;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, Skew, earliest};
 use tabmq_base::types::{BrokerId, Offset, TopicName};
 use tabmq_controller::{Changes, Controller, MetadataImage};
 use tabmq_coordinator::{ClientInfo, GroupCoordinator, ShareCoordinator, TransactionCoordinator};
@@ -85,7 +79,7 @@ use tabmq_effects::{
 use tabmq_log::Opened;
 use tabmq_log::io::{IoId, IoOp, IoResult};
 use tabmq_protocol::{StrBytes, newest_version};
-use tabmq_quorum::{Quorum, Starting};
+use tabmq_quorum::Quorum;
 use tabmq_replica::{ReplicaManager, Space};
 use tabmq_share::Shares;
 
@@ -131,19 +125,6 @@ pub enum Input {
         /// members. Empty for a peer.
         host: String,
     },
-    /// A client has reached this broker through TCP at the address `host`. Responses then name each
-    /// broker by this address and its port in `Ports`.
-    Reached {
-        /// The client's connection, just opened.
-        conn: Conn,
-        /// The address, without a port.
-        host: String,
-    },
-    /// The TCP port of each broker.
-    Ports(Vec<(BrokerId, u16)>),
-    /// The advertised host of each broker that has one. It takes the place of the address in
-    /// `Reached`.
-    Hosts(Vec<(BrokerId, String)>),
     /// A connection was closed by its other end, or lost.
     Closed(Conn),
     /// A storage operation ended, successfully or not.
@@ -293,34 +274,24 @@ pub struct Broker {
     is_asleep: bool,
 }
 
-/// As `Broker::new`, for a host whose two clocks may differ already.
-pub fn start(
-    config: BrokerConfig,
-    found: impl Into<Opened>,
-    seed: u64,
-    now: Instant,
-    skew: Skew,
-) -> Broker {
-    Broker::start(config, found.into(), seed, now, skew)
-}
-
-impl Skewed for Broker {
-    fn skew(&self) -> Skew {
+impl Broker {
+    /// The last skew that was set. At first both clocks are the same.
+    pub fn skew(&self) -> Skew {
         self.fx.skew()
     }
 
-    fn set_skew(&mut self, skew: Skew) {
+    /// Sets how dates differ from `now`. A host calls it before each input.
+    pub fn set_skew(&mut self, skew: Skew) {
         self.fx.set_skew(skew);
     }
-}
 
-impl Broker {
     /// Starts a broker with the contents of its storage. `seed` determines its random numbers.
     pub fn new(config: BrokerConfig, found: impl Into<Opened>, seed: u64, now: Instant) -> Self {
-        Self::start(config, found.into(), seed, now, Skew::default())
+        Self::with_skew(config, found.into(), seed, now, Skew::default())
     }
 
-    fn start(
+    /// Like `new`, for a host whose two clocks may differ already.
+    pub fn with_skew(
         config: BrokerConfig,
         mut recovered: Opened,
         seed: u64,
@@ -438,9 +409,6 @@ impl Broker {
                 self.serve_waiting(now);
             }
             Input::Opened { conn, host } => self.opened(now, conn, host),
-            Input::Reached { conn, host } => self.set_listener(conn, 0, host),
-            Input::Ports(ports) => self.connections.endpoints.set_ports(0, ports),
-            Input::Hosts(hosts) => self.connections.endpoints.set_hosts(0, hosts),
             Input::Closed(conn) => {
                 self.logins.closed(conn);
                 let unanswered = self.connections.closed(conn);
@@ -533,12 +501,15 @@ impl Broker {
         self.connections.is_behind(conn) || self.logins.is_behind(conn)
     }
 
-    /// As `Input::Reached`, which stands for listener 0. Listeners are numbered from 0.
+    /// A client has reached this broker through TCP, at the address `reached` without a port.
+    /// Responses then name each broker by this address and its port on the listener. Call it right
+    /// after `Input::Opened`. Listeners are numbered from 0.
     pub fn set_listener(&mut self, conn: Conn, listener: u8, reached: String) {
         self.connections.reached(conn, listener, reached);
     }
 
-    /// As `Input::Ports` and `Input::Hosts`, which stand for listener 0.
+    /// Sets each broker's TCP port on a listener, and the host of each broker that advertises one.
+    /// That host takes the place of the address that a client has reached.
     pub fn advertise(
         &mut self,
         listener: u8,
@@ -563,16 +534,9 @@ impl Broker {
     /// The next instruction for the host. Call it until it returns `Wait`.
     pub fn poll_output(&mut self) -> Output {
         self.outputs.pop_front().unwrap_or_else(|| {
-            self.fx.forget_codes();
             self.wake_at = self.next_deadline().filter(|_| !self.lifecycle.is_halted());
             Output::Wait(self.wake_at)
         })
-    }
-
-    /// The reason of an event as a code with values. It is known until `poll_output` returns
-    /// `Output::Wait`.
-    pub fn code_of(&self, event: &ClusterEvent) -> Option<Coded> {
-        self.fx.code_of(event).cloned()
     }
 
     /// The metadata this broker has replayed.

@@ -100,22 +100,15 @@ impl Logins {
     }
 }
 
-/// Lets a host make the login optional, for a port that serves clients both with and without one.
-pub trait OfferLogin {
+impl Broker {
     /// If this client sends SaslHandshake, it must complete the login. Call it right after
     /// `Input::Opened`.
-    fn offer_login(&mut self, conn: Conn, nonce: Nonce);
-}
-
-impl OfferLogin for Broker {
-    fn offer_login(&mut self, conn: Conn, nonce: Nonce) {
+    pub fn offer_login(&mut self, conn: Conn, nonce: Nonce) {
         if self.connections.is_open(conn) {
             self.logins.offered.insert(conn, nonce);
         }
     }
-}
 
-impl Broker {
     /// Sets the users that have passwords. All brokers of a cluster must get the same ones.
     pub fn set_users(&mut self, users: ConfiguredUsers) {
         self.control.controller.set_users(users.clone());

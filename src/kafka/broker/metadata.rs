@@ -50,12 +50,12 @@ pub(super) struct Creator {
     user: StrBytes,
 }
 
-/// The topics that the broker is creating, because a client has asked for their metadata.
-pub fn auto_creating(broker: &Broker) -> impl Iterator<Item = &TopicName> {
-    broker.creating.iter()
-}
-
 impl Broker {
+    /// The topics that the broker is creating, because a client has asked for their metadata.
+    pub fn auto_creating(&self) -> impl Iterator<Item = &TopicName> {
+        self.creating.iter()
+    }
+
     fn serve_metadata(&mut self, context: &RequestContext, request: &MetadataRequest) {
         let &RequestContext {
             now,

@@ -12,7 +12,7 @@
 //!
 //! As in Kafka, a rate is averaged over eleven windows of one second, so that a short burst is not
 //! throttled. If several quotas match a client, the most specific one applies
-//! (`MetadataImage::quota_of_user`). A quota of a user has one rate for all of that user's
+//! (`MetadataImage::quota_of`). A quota of a user has one rate for all of that user's
 //! connections, and the same holds for the quota of a client id, or of a user together with a
 //! client id.
 
@@ -102,7 +102,7 @@ impl Rate {
 /// Maximum bytes of one fetch response: a larger one would be throttled even if the client had
 /// fetched nothing before.
 pub fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i32 {
-    let quota = image.quota_of_user(user, client_id, CONSUMER_BYTE_RATE);
+    let quota = image.quota_of(user, client_id, CONSUMER_BYTE_RATE);
     quota.map_or(i32::MAX, |(_, limit)| {
         (limit * ((WINDOWS - 1) * WINDOW_MS / 1000) as f64) as i32
     })
@@ -128,7 +128,7 @@ impl Quotas {
         let clients = std::mem::take(&mut self.served);
         let percent = took.as_secs_f64() * 100.0 / clients.len().max(1) as f64;
         for (user, client_id) in &clients {
-            if let Some((entity, _)) = image.quota_of_user(user, client_id, REQUEST_PERCENTAGE) {
+            if let Some((entity, _)) = image.quota_of(user, client_id, REQUEST_PERCENTAGE) {
                 self.rates
                     .entry((REQUEST_PERCENTAGE, entity))
                     .or_default()
@@ -175,7 +175,7 @@ impl Quotas {
             _ => None,
         };
         let byte_usage = byte_usage.and_then(|(key, bytes)| {
-            let (entity, limit) = image.quota_of_user(request.user, request.client_id, key)?;
+            let (entity, limit) = image.quota_of(request.user, request.client_id, key)?;
             Some(((key, entity), limit, bytes))
         });
         let mut throttle_time = controller_throttle;
@@ -189,7 +189,7 @@ impl Quotas {
             return throttle_time;
         };
         if let Some((entity, limit)) =
-            image.quota_of_user(request.user, request.client_id, REQUEST_PERCENTAGE)
+            image.quota_of(request.user, request.client_id, REQUEST_PERCENTAGE)
         {
             let excess = self
                 .rates

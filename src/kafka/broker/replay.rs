@@ -8,7 +8,7 @@ use tabmq_base::config::{
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, Offset, TopicId, TopicName, TopicPartition};
-use tabmq_controller::{Changes, MetadataRecord, Resource, needs_recovery};
+use tabmq_controller::{Changes, MetadataRecord, PartitionState, Resource};
 use tabmq_coordinator::KnownTopic;
 use tabmq_effects::Turn;
 use tabmq_protocol::batch::batches;
@@ -260,7 +260,7 @@ impl Broker {
             && self
                 .image
                 .partition(spec.topic_id, spec.tp.partition)
-                .is_some_and(needs_recovery)
+                .is_some_and(PartitionState::needs_recovery)
     }
 
     fn live_brokers(&self) -> Vec<LiveBroker> {

@@ -26,7 +26,6 @@ const CLIENT_ID_CHARS_MAX: usize = 100;
 /// led since its start.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Sender {
     client_id: String,
     topic: TopicName,

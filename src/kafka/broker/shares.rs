@@ -76,7 +76,7 @@ impl Serve<ShareFetchRequest, RequestContext, ()> for Broker {
         let now = context.now;
         let requester = self.requester_of(context);
         self.with_shares(now, |shares, cx| {
-            shares.fetch_without(cx, requester, request, skipped)
+            shares.fetch(cx, requester, request, skipped)
         });
     }
 }

@@ -454,7 +454,7 @@ fn the_most_specific_quota_applies_in_kafkas_order() {
             bench
                 .broker
                 .image()
-                .quota_of_user(user, "c", "producer_byte_rate")
+                .quota_of(user, "c", "producer_byte_rate")
                 .unwrap()
                 .1
         };

@@ -17,7 +17,7 @@ use tabmq_protocol::messages::{
     self, AddPartitionsToTxnRequest, ProduceRequest, TransactionalId, TxnOffsetCommitRequest,
 };
 use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
-use tabmq_replica::{StaleTransactions, Unverified, Verified};
+use tabmq_replica::{Unverified, Verified};
 
 use super::{Broker, RequestContext};
 

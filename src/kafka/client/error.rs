@@ -10,7 +10,6 @@ use super::net::{Net, NetError, lack};
 
 /// What an ACL applies to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Resource {
     /// A topic.
     Topic(String),

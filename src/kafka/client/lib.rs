@@ -28,7 +28,7 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use tabmq_base::time::{Duration, Instant};
+use tabmq_base::time::{Duration, Instant, Skew};
 
 pub use admin::{
     Admin, AdminCall, AdminReply, ConfigChange, HangingTransaction, NewPartitions, NewReplicas,
@@ -38,18 +38,16 @@ pub use assignor::{Assignor, Strategy};
 pub use broker_watch::BrokerWatch;
 pub use consumer::{
     Consumer, ConsumerCall, ConsumerEvent, ConsumerNotice, ConsumerOptions, ConsumerReply,
-    DeliveryControl, GroupProtocol,
+    GroupProtocol,
 };
-pub use copier::{
-    BatchCall, BatchClient, BatchReply, Bound, Copier, CopierCall, CopierReply, ReadBatches, Writes,
-};
+pub use copier::{Bound, Copier, CopierCall, CopierReply, ReadBatches, Writes};
 pub use error::{ClientError, FailureKind, Resource};
 pub use fetcher::{EARLIEST, FetchedBatch, LATEST};
 pub use net::{ConnId, NetError, NetOutput, PartitionMeta};
 pub use partitioner::{Partitioner, murmur2, partition_of_key};
 pub use producer::{
     Delay, GroupOffsets, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply,
-    RecordOutcome, SendControl, SendResult, TransactionalOptions,
+    RecordOutcome, SendResult, TransactionalOptions,
 };
 pub use share::{Outcome, ShareBatch, ShareCall, ShareConsumer, ShareOptions, ShareReply};
 
@@ -105,6 +103,8 @@ pub trait Client {
     /// Its events.
     type Event;
 
+    /// Tells a client that needs dates how they differ from `now`. Call it before an input.
+    fn set_skew(&mut self, _: Skew) {}
     /// Takes one input. The client acts on it in the next `turn`.
     fn take(&mut self, now: Instant, input: ClientInput<Self::Call>);
     /// Acts on all inputs taken since the last turn. Their records may share batches and requests.

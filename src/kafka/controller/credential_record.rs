@@ -23,7 +23,6 @@ const FIXED_BYTES: usize = 160;
 
 /// Replaces what is stored for one credential of a user.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CredentialRecord {
     /// The user's name.
     pub user: String,

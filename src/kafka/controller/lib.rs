@@ -49,7 +49,6 @@ pub use partition::{PartitionChange, PartitionState};
 pub use quotas::{ANONYMOUS, QuotaEntity, QuotaValue};
 pub use record::{MetadataRecord, Resource};
 use recovery::Recovery;
-pub use recovery::needs_recovery;
 use session::Session;
 pub use tabmq_base::types::check_topic_name;
 

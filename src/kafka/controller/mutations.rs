@@ -74,7 +74,7 @@ impl Controller {
     ) -> Allowance {
         let client_id = asked.client_id.as_deref();
         let bucket =
-            client_id.and_then(|client_id| self.image.quota_of_user(user, client_id, MUTATIONS));
+            client_id.and_then(|client_id| self.image.quota_of(user, client_id, MUTATIONS));
         let is_strict = asked.version >= strict_since;
         Allowance {
             now: asked.now,

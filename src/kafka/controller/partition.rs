@@ -56,7 +56,8 @@ impl PartitionState {
     }
 
     /// True if the partition has no leader, and a replica that had all its records has restarted.
-    pub(super) fn needs_recovery(&self) -> bool {
+    /// Its leader is then elected by comparing logs.
+    pub fn needs_recovery(&self) -> bool {
         self.leader.is_none()
             && self.replicas.len() > 1
             && self.last_known_elr.iter().any(|id| !self.elr.contains(id))

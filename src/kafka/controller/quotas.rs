@@ -66,20 +66,10 @@ impl QuotaValue {
 pub const ANONYMOUS: &str = "ANONYMOUS";
 
 impl MetadataImage {
-    /// As [`Self::quota_of_user`], for a client that has not logged in.
-    pub fn quota_of(&self, client_id: &str, key: &str) -> Option<(QuotaEntity, f64)> {
-        self.quota_of_user(ANONYMOUS, client_id, key)
-    }
-
     /// The value of the quota `key` that applies to a client, and the entity whose rate counts. The
     /// most specific quota applies: first that of the user and client id together, then the user's,
     /// then the client id's. At each level, a quota for the name wins over the default.
-    pub fn quota_of_user(
-        &self,
-        user: &str,
-        client_id: &str,
-        key: &str,
-    ) -> Option<(QuotaEntity, f64)> {
+    pub fn quota_of(&self, user: &str, client_id: &str, key: &str) -> Option<(QuotaEntity, f64)> {
         if self.quotas().is_empty() {
             return None;
         }

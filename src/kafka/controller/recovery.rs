@@ -50,11 +50,6 @@ impl Recovery {
     }
 }
 
-/// True if the partition's leader is to be elected by comparing logs.
-pub fn needs_recovery(state: &PartitionState) -> bool {
-    state.needs_recovery()
-}
-
 impl Controller {
     /// Begins or ends the recovery of a partition that has changed.
     pub(super) fn track_recovery(&mut self, log: LogId) {
@@ -71,7 +66,6 @@ impl Controller {
 
     /// The question for the sender of a heartbeat, if elections wait for its logs, and its timeout.
     /// Ask a broker one question at a time.
-    #[doc(hidden)]
     pub fn log_query(
         &mut self,
         heartbeat: &BrokerHeartbeatRequest,
@@ -130,7 +124,6 @@ impl Controller {
     }
 
     /// Takes a broker's answer to `log_query`, and elects the leaders that waited for it.
-    #[doc(hidden)]
     pub fn logs_reported(
         &mut self,
         now: Instant,

@@ -26,9 +26,7 @@ fn fits_schema(text: &str) -> bool {
     text.len() <= i16::MAX as usize
 }
 
-pub use group::leave::remove_member;
-pub use group::offered_starts::drop_late_offers;
-pub use group::progress::{GroupDates, GroupProgress, group_progress};
+pub use group::progress::{GroupDates, GroupProgress};
 pub use group::{ClientInfo, GroupCoordinator, KnownTopic, schema};
 pub use runtime::{Coordinator, Log, OpenTxn, PendingWrite, WriteId, partition_for};
 pub use share::{ShareCoordinator, ShareKey, ShareState, StateBatch};

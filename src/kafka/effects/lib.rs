@@ -6,8 +6,7 @@ use std::collections::VecDeque;
 
 use tabmq_base::coded::Coded;
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Dated, Duration, Instant, Skew, Skewed};
+use tabmq_base::time::{Duration, Instant, Skew};
 use tabmq_base::types::BrokerId;
 use tabmq_log::io::{IoId, IoOp};
 use tabmq_protocol::{ErrorCode, Request, Response};
@@ -134,9 +133,6 @@ pub struct Effects {
     next_request: u64,
     skew: Skew,
     highest_skew: Skew,
-    /// The codes of the events' reasons. They are kept apart, because a new field in an event would
-    /// break the patterns of programs that match it.
-    codes: SortedMap<String, Coded>,
     /// Requests to send to peers.
     pub requests: VecDeque<PeerRequest>,
     /// Replies to requests.
@@ -225,30 +221,22 @@ impl Effects {
         self.events.push_back(event);
     }
 
-    /// Emits the event that `event` builds from the reason's text, and keeps the code for
-    /// [`Effects::code_of`].
-    pub fn event_because(&mut self, coded: Coded, event: impl FnOnce(String) -> ClusterEvent) {
-        self.events.push_back(event(coded.text.clone()));
-        self.codes.insert(coded.text.clone(), coded);
+    /// Emits the event that `event` builds from a reason's text and its code.
+    pub fn event_because(
+        &mut self,
+        coded: Coded,
+        event: impl FnOnce(String, Box<Coded>) -> ClusterEvent,
+    ) {
+        self.event(event(coded.text.clone(), Box::new(coded)));
     }
 
-    /// The code of an event's reason, until [`Effects::forget_codes`].
-    pub fn code_of(&self, event: &ClusterEvent) -> Option<&Coded> {
-        self.codes.get(event.coded_reason()?)
-    }
-
-    /// Drops the codes of the events so far.
-    pub fn forget_codes(&mut self) {
-        self.codes.clear();
-    }
-}
-
-impl Skewed for Effects {
-    fn skew(&self) -> Skew {
+    /// The last skew that was set. At first both clocks are the same.
+    pub fn skew(&self) -> Skew {
         self.skew
     }
 
-    fn set_skew(&mut self, skew: Skew) {
+    /// Sets how dates differ from `now`. A host calls it before each input.
+    pub fn set_skew(&mut self, skew: Skew) {
         self.skew = skew;
         self.highest_skew = skew.max(self.highest_skew);
     }
@@ -271,18 +259,17 @@ impl Turn<'_> {
             fx: self.fx,
         }
     }
-}
 
-impl Dated for Turn<'_> {
-    fn date(&self) -> Instant {
+    /// The current time by the wall clock.
+    pub fn date(&self) -> Instant {
         self.fx.skew.date(self.now)
     }
-}
 
-/// What the date would be if the wall clock had never been set back. Records that were in flight at
-/// that moment still have timestamps of the earlier setting.
-pub fn latest_date(turn: &Turn<'_>) -> Instant {
-    turn.fx.highest_skew.date(turn.now)
+    /// What the date would be if the wall clock had never been set back. Records that were in
+    /// flight at that moment still have timestamps of the earlier setting.
+    pub fn latest_date(&self) -> Instant {
+        self.fx.highest_skew.date(self.now)
+    }
 }
 
 /// The arguments for serving a request, besides the request itself.

@@ -88,7 +88,6 @@ struct TxnPart {
 impl TopicReader {
     /// A reader that does not check the index files. It therefore keeps nothing for each batch
     /// outside transactions.
-    #[doc(hidden)]
     pub fn without_indexes() -> Self {
         Self {
             ignores_indexes: true,

@@ -60,7 +60,6 @@ pub struct CompactionRules {
 /// A cleaning that makes room when the storage is full. It ignores `min.compaction.lag.ms`, and
 /// applies the committed tombstones of the active segment too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Reclaiming {
     /// Only applies tombstones, and only where that frees a quarter of a slice. The log stays
     /// dirty.
@@ -153,14 +152,14 @@ pub(super) struct Rewritten {
     merged: Option<Offset>,
 }
 
-/// Lets the cleaning that is under way keep all tombstones and markers.
-pub fn keep_tombstones(log: &mut PartitionLog) {
-    if let Some(cleaning) = &mut log.cleaning {
-        cleaning.keeps_tombstones = true;
-    }
-}
-
 impl PartitionLog {
+    /// Lets the cleaning that is under way keep all tombstones and markers.
+    pub fn keep_tombstones(&mut self) {
+        if let Some(cleaning) = &mut self.cleaning {
+            cleaning.keeps_tombstones = true;
+        }
+    }
+
     /// How dirty the log is; `None` if there is nothing to clean.
     pub fn dirty_ratio(&self, now: Instant, high_watermark: Offset) -> Option<DirtyRatio> {
         let rules = self.config.compaction?;

@@ -40,22 +40,19 @@ mod timestamps;
 mod transactions;
 mod truncation;
 
-pub use cleaner::{
-    Cleaned, CleaningProgress, CompactionRules, DirtyRatio, Reclaiming, keep_tombstones,
-};
+pub use cleaner::{Cleaned, CleaningProgress, CompactionRules, DirtyRatio, Reclaiming};
 pub use config::LogConfig;
 pub use damaged_chunk::intact_batches;
 pub use epoch_cache::{EpochCache, EpochEntry};
 pub use error::AppendError;
 pub use io_queue::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX};
-pub use losses::Losses;
 pub use open_transactions::{AbortedTxn, EndedTxn};
 pub use partition_log::{AppendInfo, IoOutcome, NewRecords, PartitionLog, ReadOutcome};
 pub use producer_state::{
     BATCHES_RETAINED, BatchMetadata, LastMarker, ProducerEntry, ProducerState,
 };
-pub use reading::{Damaged, without_superseded};
-pub use recovery::{CutReason, LogOpening, Opened, RecoveryReport, Rescan};
+pub use reading::Damaged;
+pub use recovery::{CutReason, LogOpening, Opened, RecoveryReport};
 pub use retention::{Expired, RetentionReason};
 pub use seal::{stored_batches, unsealed};
 pub use segment::{DecodedRow, Segment, SegmentFacts, TimeIndexEntry, decode_row, row_end};

@@ -18,33 +18,15 @@ use tabmq_base::types::{Offset, ProducerEpoch, ProducerId};
 use tabmq_protocol::batch::{BatchHeader, batches, set_base_offset, set_leader_epoch};
 use tabmq_protocol::marker::{FILLER_PRODUCER, TxnMarker};
 
-/// The view of a damaged log that lets clients read past its lost records.
-pub trait Losses {
+impl PartitionLog {
     /// The withheld transactions. The `marker` of each is the start of its hole.
-    fn withheld(&self) -> &[AbortedTxn];
-
-    /// Replaces the withheld batches by fillers. Returns the first transaction whose batches were
-    /// replaced.
-    fn withhold(&self, records: &mut Bytes) -> Option<AbortedTxn>;
-
-    /// The batches that replace a hole: the abort markers that are known to have been there, and
-    /// fillers.
-    fn fill(&self, hole: Range<Offset>) -> Bytes;
-
-    /// Adds the known abort markers that a read at `from` lacks. In a compacted segment, their loss
-    /// leaves no hole.
-    fn with_abort_markers(&self, from: Offset, records: Bytes) -> Bytes;
-
-    /// True if the log's files were too short when it was opened, as after a power cut.
-    fn had_short_files(&self) -> bool;
-}
-
-impl Losses for PartitionLog {
-    fn withheld(&self) -> &[AbortedTxn] {
+    pub fn withheld(&self) -> &[AbortedTxn] {
         &self.damage.withheld
     }
 
-    fn withhold(&self, records: &mut Bytes) -> Option<AbortedTxn> {
+    /// Replaces the withheld batches by fillers. Returns the first transaction whose batches were
+    /// replaced.
+    pub fn withhold(&self, records: &mut Bytes) -> Option<AbortedTxn> {
         // Most logs withhold nothing.
         self.withheld().first()?;
         let txn_of = |header: &BatchHeader| {
@@ -68,7 +50,9 @@ impl Losses for PartitionLog {
         Some(first)
     }
 
-    fn fill(&self, mut hole: Range<Offset>) -> Bytes {
+    /// The batches that replace a hole: the abort markers that are known to have been there, and
+    /// fillers.
+    pub fn fill(&self, mut hole: Range<Offset>) -> Bytes {
         let mut served = Vec::new();
         for txn in self.aborted_between(hole.start, hole.end) {
             if hole.contains(&txn.marker) && !txn.is_withheld() {
@@ -86,7 +70,9 @@ impl Losses for PartitionLog {
         served.into()
     }
 
-    fn with_abort_markers(&self, mut from: Offset, records: Bytes) -> Bytes {
+    /// Adds the known abort markers that a read at `from` lacks. In a compacted segment, their loss
+    /// leaves no hole.
+    pub fn with_abort_markers(&self, mut from: Offset, records: Bytes) -> Bytes {
         let mut served = Vec::new();
         let mut copied_bytes = 0;
         let mut aborted = None;
@@ -117,12 +103,11 @@ impl Losses for PartitionLog {
         }
     }
 
-    fn had_short_files(&self) -> bool {
+    /// True if the log's files were too short when it was opened, as after a power cut.
+    pub fn had_short_files(&self) -> bool {
         self.damage.had_short_files
     }
-}
 
-impl PartitionLog {
     /// Withholds the open transactions, because a hole begins at the log's end.
     pub(super) fn withhold_open(&mut self) {
         for (producer_id, first) in self.producers.abandon_open() {

@@ -274,12 +274,6 @@ impl PartitionLog {
         self.config = config;
     }
 
-    /// Sets how many bytes of the log's end stay in memory.
-    pub fn set_tail_bytes(&mut self, tail_bytes: usize) {
-        self.config.tail_bytes = tail_bytes;
-        self.evict();
-    }
-
     /// The memory that the log's end takes, in bytes.
     pub fn cached_bytes(&self) -> usize {
         self.tail.memory()

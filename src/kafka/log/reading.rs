@@ -23,12 +23,6 @@ pub struct Damaged {
     pub next: Option<Offset>,
 }
 
-/// Empties the chunks whose offsets were reused by newer records. It is for callers that keep
-/// chunks before they pass them to the log.
-pub fn without_superseded(log: &PartitionLog, chunks: &[Chunk]) -> Vec<Chunk> {
-    log.without_superseded(chunks)
-}
-
 impl PartitionLog {
     /// Makes the result of `read` from chunks that were read from storage, with the same arguments.
     /// It ends early at damage, and may be shorter if the end of the log has left memory in the
@@ -65,7 +59,7 @@ impl PartitionLog {
     /// Empties each chunk that has become readable again after its offsets were given to newer
     /// records, because it would hide them. Such a chunk left a hole of one offset at the end of
     /// its segment.
-    pub(super) fn without_superseded(&self, chunks: &[Chunk]) -> Vec<Chunk> {
+    pub fn without_superseded(&self, chunks: &[Chunk]) -> Vec<Chunk> {
         let mut chunks = chunks.to_vec();
         for chunk in &mut chunks {
             let end = chunk.base.plus(1);

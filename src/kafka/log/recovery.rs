@@ -128,7 +128,7 @@ pub struct LogOpening {
     storage_warnings: Vec<&'static str>,
     /// The log up to the last intact batch, and the fault after it.
     scanned: Option<Box<(PartitionLog, Option<Cut>)>>,
-    /// The second scan, if a row is lost (see `Rescan`).
+    /// The second scan, if a row is lost (see `LogOpening::begin_rescan`).
     rescanned: Option<Box<LogOpening>>,
 }
 
@@ -287,21 +287,11 @@ impl LogOpening {
         };
         log.scan_active(&chunks, cut);
     }
-}
 
-/// A row lists its segment's aborted transactions, so that list is lost when the row is. A second
-/// scan, from the segment before, rebuilds it.
-pub trait Rescan {
     /// The offset from which `rescan` needs all chunks, if a row is lost. Call it after the first
-    /// scan.
-    fn begin_rescan(&mut self, id: LogId, now: Instant) -> Option<Offset>;
-
-    /// As `LogOpening::scan`.
-    fn rescan(&mut self, id: LogId, chunks: Vec<Chunk>, now: Instant);
-}
-
-impl Rescan for LogOpening {
-    fn begin_rescan(&mut self, id: LogId, now: Instant) -> Option<Offset> {
+    /// scan. A row lists its segment's aborted transactions, so that list is lost when the row is.
+    /// A second scan, from the segment before, rebuilds it.
+    pub fn begin_rescan(&mut self, id: LogId, now: Instant) -> Option<Offset> {
         if id == LogId::METADATA || id == LogId::SNAPSHOTS {
             return None;
         }
@@ -322,7 +312,8 @@ impl Rescan for LogOpening {
         Some(start.base)
     }
 
-    fn rescan(&mut self, id: LogId, chunks: Vec<Chunk>, now: Instant) {
+    /// As `LogOpening::scan`.
+    pub fn rescan(&mut self, id: LogId, chunks: Vec<Chunk>, now: Instant) {
         if let Some(opening) = &mut self.rescanned {
             opening.scan(id, chunks, now);
         }

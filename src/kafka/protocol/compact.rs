@@ -198,12 +198,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A string whose length is an int16, as before the flexible encoding.
-    pub fn short_string(&mut self) -> Result<String, Malformed> {
-        let length = usize::try_from(self.i16()?).map_err(|_| Malformed)?;
-        String::from_utf8(self.take(length)?.to_vec()).map_err(|_| Malformed)
-    }
-
     /// A compact array, each item read by `read`. Does not reserve more memory than there are
     /// bytes, whatever the count is.
     pub fn array<T>(

@@ -71,7 +71,6 @@ impl RequestFrame {
 /// A client's side of the protocol, for all APIs or for some. A program links in only the schemas
 /// of the APIs that its `Wire`s list.
 #[derive(Clone, Copy)]
-#[non_exhaustive]
 pub struct Wire {
     /// Like [`encode_request`].
     pub encode_request: EncodeRequest,

@@ -7,7 +7,7 @@
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::sort_short;
-use tabmq_base::time::{Dated, Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
 use tabmq_effects::{Call, Turn};
 use tabmq_protocol::control::{ControlRecord, Voter, control_batch};

@@ -2,7 +2,7 @@
 //! log end offsets.
 
 use tabmq_base::config::METADATA_TOPIC;
-use tabmq_base::time::{Dated, Instant, Skew, Skewed};
+use tabmq_base::time::{Instant, Skew};
 use tabmq_base::types::{BrokerId, Uuid};
 use tabmq_effects::{Call, Turn};
 use tabmq_protocol::Serve;

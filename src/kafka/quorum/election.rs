@@ -5,7 +5,7 @@
 //! `restart` has the additional rules for voters whose storage may have lost records.
 
 use tabmq_base::mutation::{Mutation, mutated};
-use tabmq_base::time::{Dated, Duration};
+use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
 use tabmq_effects::{Call, PeerResult, Turn};
 use tabmq_protocol::Serve;

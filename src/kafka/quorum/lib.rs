@@ -79,7 +79,7 @@ use tabmq_base::config::{BrokerConfig, METADATA_TOPIC};
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::rng::Rng;
-use tabmq_base::time::{Dated, Duration, Instant, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
 use tabmq_effects::{Call, PeerError, PeerResult, ReplyToken, RequestId, Turn};
 use tabmq_log::io::{IoId, IoResult};
@@ -97,7 +97,6 @@ use snapshots::SnapshotOutcome;
 
 pub use replay::Committed;
 pub use snapshot::{Snapshot, SnapshotId, snapshot_end};
-pub use starting::Starting;
 pub use state::QuorumState;
 
 /// The key under which storage keeps the epoch and the vote.
@@ -428,8 +427,7 @@ impl Quorum {
     /// Closes the connections whose responses were held back, and resigns. The node takes part
     /// again when storage works.
     fn storage_failed(&mut self, turn: &mut Turn<'_>, coded: Coded) {
-        turn.fx
-            .event_because(coded, |reason| ClusterEvent::StorageFailed { reason });
+        turn.fx.event(ClusterEvent::storage_failed(coded));
         self.node.outbox.drop_held(turn);
         self.resign(turn);
         self.node

@@ -3,7 +3,6 @@
 
 use bytes::Bytes;
 
-use tabmq_base::time::Dated;
 use tabmq_base::types::{LeaderEpoch, Offset};
 use tabmq_effects::Turn;
 use tabmq_log::AppendError;

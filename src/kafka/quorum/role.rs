@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use tabmq_base::time::{Dated, Duration, Instant, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
 use tabmq_effects::Turn;
 use tabmq_log::ReadOutcome;

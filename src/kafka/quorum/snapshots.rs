@@ -264,10 +264,7 @@ impl Snapshots {
         // A failed deletion of an old snapshot needs no retry: the next snapshot deletes it, too.
         let mut writing = self.writing.take_if(|writing| writing.io == io)?;
         if let IoResult::Failed(error) = result {
-            turn.fx
-                .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
-                    reason,
-                });
+            turn.fx.event(ClusterEvent::storage_failed(error.coded()));
             self.retry_at = Some(turn.now + STORAGE_RETRY);
             if !writing.fetched {
                 self.bytes_since = self.bytes_max;

@@ -14,25 +14,10 @@ use super::node::Node;
 use super::requests::ask_for_leader;
 use super::role::Role;
 
-/// The broker's calls while a cluster starts. They are in a trait so that the released `Quorum`
-/// gets no new method.
-pub trait Starting {
+impl Quorum {
     /// Sends what has waited for a connection with `peer`. `is_connected` tells whether another
     /// node has one.
-    fn peer_connected(
-        &mut self,
-        turn: &mut Turn<'_>,
-        peer: BrokerId,
-        is_connected: impl Fn(BrokerId) -> bool,
-    );
-
-    /// The end of the records that this node has, or knows to be committed. A follower may not have
-    /// fetched them all.
-    fn known_end_offset(&self) -> Offset;
-}
-
-impl Starting for Quorum {
-    fn peer_connected(
+    pub fn peer_connected(
         &mut self,
         turn: &mut Turn<'_>,
         peer: BrokerId,
@@ -64,7 +49,9 @@ impl Starting for Quorum {
         self.tick(turn);
     }
 
-    fn known_end_offset(&self) -> Offset {
+    /// The end of the records that this node has, or knows to be committed. A follower may not have
+    /// fetched them all.
+    pub fn known_end_offset(&self) -> Offset {
         match &self.role {
             Role::Follower(following) => self.log_end_offset().max(following.high_watermark),
             _ => self.log_end_offset(),

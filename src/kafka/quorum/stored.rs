@@ -4,7 +4,7 @@ use tabmq_base::coded;
 use tabmq_base::coded::Coded;
 use tabmq_base::config::{BrokerConfig, METADATA_TOPIC};
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::time::{Dated, Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicName, Uuid};
 use tabmq_effects::Turn;
 use tabmq_log::io::{Claim, IoOp};
@@ -155,11 +155,12 @@ fn report(turn: &mut Turn<'_>, end: Offset, bytes_cut: u64, why: Coded) {
     let topic = TopicName::from(METADATA_TOPIC);
     let partition = PartitionIndex(0);
     turn.fx
-        .event_because(why, |reason| ClusterEvent::LogRecovered {
+        .event_because(why, |reason, coded| ClusterEvent::LogRecovered {
             topic,
             partition,
             end,
             bytes_cut,
             reason,
+            coded,
         });
 }

@@ -26,7 +26,7 @@ mod writes;
 
 pub use maintenance::checkpoint::HIGH_WATERMARK_CHECKPOINT_KEY;
 pub use maintenance::trimming::{LedLog, Trim};
-pub use manager::{ReplicaManager, StaleTransactions, Trimming};
+pub use manager::ReplicaManager;
 pub use reads::describe::Space;
 pub use state::spec::{
     LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange,

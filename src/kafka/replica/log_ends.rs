@@ -17,7 +17,6 @@ impl ReplicaManager {
     /// Answers the controller with each log's durable end and last epoch. They come with
     /// CORRUPT_MESSAGE if the log is damaged before its end, and with KAFKA_STORAGE_ERROR if it has
     /// lost its end.
-    #[doc(hidden)]
     pub fn log_ends(&self, request: &OffsetForLeaderEpochRequest) -> OffsetForLeaderEpochResponse {
         let topics = request.topics.iter().map(|topic| {
             let ends = topic

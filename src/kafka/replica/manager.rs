@@ -124,7 +124,6 @@ impl ReplicaManager {
 
     /// True if opening has found no sign of lost records. Call it right after `new`.
     /// `has_metadata`: whether the storage had a metadata log.
-    #[doc(hidden)]
     pub fn check_storage(&mut self, has_metadata: bool) -> bool {
         self.has_lost_storage =
             self.replicas.config.has_run && !has_metadata && self.stored.strays().is_empty();
@@ -726,43 +725,26 @@ impl ReplicaManager {
             self.fetches.serve_woken(&mut self.replicas, turn);
         }
     }
-}
 
-/// The coordinator lets a producer write in a new epoch only after all its markers were committed.
-/// If a transaction of an older epoch is still open then, it is *stale*: its marker is lost, and
-/// the next commit would apply to its records.
-pub trait StaleTransactions {
     /// Call it when the coordinator has verified a write. True if there was a stale transaction, so
     /// the write must be repeated.
-    fn abort_stale(&mut self, turn: &mut Turn<'_>, next: &Unverified) -> bool;
-}
-
-impl StaleTransactions for ReplicaManager {
-    fn abort_stale(&mut self, turn: &mut Turn<'_>, next: &Unverified) -> bool {
+    ///
+    /// The coordinator lets a producer write in a new epoch only after all its markers were
+    /// committed. If a transaction of an older epoch is still open then, it is *stale*: its marker
+    /// is lost, and the next commit would apply to its records.
+    pub fn abort_stale(&mut self, turn: &mut Turn<'_>, next: &Unverified) -> bool {
         markers::abort_stale(&mut self.replicas, turn, next)
             .inspect(|()| self.finish(turn))
             .is_some()
     }
-}
 
-/// For the host's `reset` and `advanceTime`. It is a trait so that the released `ReplicaManager`
-/// gets no new methods.
-pub trait Trimming {
     /// `None` unless this broker leads the log.
-    fn led_log(&self, log: LogId) -> Option<LedLog>;
-    /// Removes from `trims` those that are done. Call it with the others after each turn.
-    fn trim(&mut self, turn: &mut Turn<'_>, trims: &mut Vec<Trim>);
-    /// Where a consumer reads that asks for `offset`. That is further on if a reset has deleted the
-    /// records there.
-    fn read_offset(&self, log: LogId, offset: Offset) -> Offset;
-}
-
-impl Trimming for ReplicaManager {
-    fn led_log(&self, log: LogId) -> Option<LedLog> {
+    pub fn led_log(&self, log: LogId) -> Option<LedLog> {
         trimming::led_log(self.replicas.partitions.get(&log)?)
     }
 
-    fn trim(&mut self, turn: &mut Turn<'_>, trims: &mut Vec<Trim>) {
+    /// Removes from `trims` those that are done. Call it with the others after each turn.
+    pub fn trim(&mut self, turn: &mut Turn<'_>, trims: &mut Vec<Trim>) {
         let followers = trimming::apply(&mut self.replicas, turn, trims);
         self.settle(turn);
 
@@ -774,7 +756,9 @@ impl Trimming for ReplicaManager {
         self.finish(turn);
     }
 
-    fn read_offset(&self, log: LogId, offset: Offset) -> Offset {
+    /// Where a consumer reads that asks for `offset`. That is further on if a reset has deleted the
+    /// records there.
+    pub fn read_offset(&self, log: LogId, offset: Offset) -> Offset {
         self.replicas
             .partitions
             .get(&log)

@@ -5,8 +5,8 @@ use tabmq_base::types::{BrokerId, LogId, Offset};
 use tabmq_log::io::{Chunk, SegmentRow};
 use tabmq_replica::HIGH_WATERMARK_CHECKPOINT_KEY;
 use tabmq_storage::SyncStorage;
-use tabmq_storage::formats::{decode_entry, unbundle};
 use tabmq_storage::memory::MemoryStorage;
+use tabmq_storage::{decode_entry, unbundle};
 
 use crate::chunk::{Contents, OFFSETS};
 use crate::folder::log_of;

@@ -10,7 +10,7 @@ use tabmq_log::io::Chunk;
 use tabmq_protocol::checksum::crc32c;
 use tabmq_replica::HIGH_WATERMARK_CHECKPOINT_KEY;
 use tabmq_storage::SyncStorage;
-use tabmq_storage::formats::decode_entry;
+use tabmq_storage::decode_entry;
 use tabmq_storage::memory::MemoryStorage;
 
 use crate::chunk::{Contents, HEAD_BYTES, chunks_in, head_of};

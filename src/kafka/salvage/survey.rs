@@ -8,7 +8,7 @@ use tabmq_base::types::{BrokerId, LogId, Offset};
 use tabmq_log::io::{Chunk, SegmentRow};
 use tabmq_log::{DecodedRow, decode_row, row_end};
 use tabmq_protocol::checksum::crc32c;
-use tabmq_storage::formats::unbundle;
+use tabmq_storage::unbundle;
 
 use crate::chunk::{Contents, OFFSETS, chunks_in};
 use crate::host::{Blob, Host, Stopped, WHOLE};

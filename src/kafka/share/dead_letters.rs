@@ -16,7 +16,7 @@ use tabmq_base::coded::Coded;
 use tabmq_base::config::{Creation, DeadLetterConfig, TopicConfig, topic_value};
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::mutation::{Mutation, mutated};
-use tabmq_base::time::{Dated, Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, LeaderEpoch, PartitionIndex, TopicId, TopicName};
 use tabmq_controller::Resource;
 use tabmq_coordinator::ShareKey;
@@ -263,12 +263,13 @@ impl Shares {
             .map(|topic| topic.name.clone());
         cx.turn
             .fx
-            .event_because(reason, |reason| ClusterEvent::DeadLettersLost {
+            .event_because(reason, |reason, coded| ClusterEvent::DeadLettersLost {
                 group: key.group.clone(),
                 topic: topic.unwrap_or_else(|| TopicName::from("")),
                 partition: key.log.partition,
                 count: dead.iter().map(|dead| dead.last - dead.first + 1).sum(),
                 reason,
+                coded,
             });
     }
 

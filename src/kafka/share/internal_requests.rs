@@ -2,7 +2,6 @@
 //! of their responses.
 
 use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC, ShareStart};
-use tabmq_base::time::Dated;
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, PartitionIndex, TopicName};
 use tabmq_coordinator::{ShareKey, ShareState, StateBatch};
 use tabmq_effects::{Lane, PeerRequester, PeerResult, ReplyToken, RequestId};

@@ -47,7 +47,7 @@ use bytes::Bytes;
 
 use tabmq_base::config::ShareGroupConfig;
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Duration, Instant, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{LeaderEpoch, LogId, PartitionIndex, TopicId, TopicPartition, Uuid};
 use tabmq_coordinator::ShareKey;
 use tabmq_effects::{ReplyToken, RequestId};
@@ -63,7 +63,7 @@ use sessions::Sessions;
 
 pub use context::{Conn, Context, MissingTopic, Requester};
 pub use key::share_key;
-pub use progress::{ShareProgress, Unfinished, share_progress, unfinished_shares};
+pub use progress::{ShareProgress, Unfinished};
 
 /// The pause before a failed request to another part of the cluster is repeated.
 const RETRY: Duration = Duration::from_millis(100);

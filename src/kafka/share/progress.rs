@@ -12,7 +12,6 @@ const LEFT_BEHIND_MAX: usize = 10_000;
 /// The progress of one share group in one partition.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ShareProgress {
     group: String,
     /// The first offset that is not finished.
@@ -24,24 +23,26 @@ pub struct ShareProgress {
     members: Vec<String>,
 }
 
-/// The progress in each share partition whose state this broker has loaded.
-pub fn share_progress(shares: &Shares) -> impl Iterator<Item = (LogId, ShareProgress)> {
-    shares.partitions.iter().filter_map(|(key, shared)| {
-        let records = shared.records.as_ref()?;
-        let progress = ShareProgress {
-            group: key.group.clone(),
-            start: records.start(),
-            has_begun: records.has_stored_start(),
-            read_committed: shared.config.read_committed,
-            members: shares
-                .schedule
-                .sessions(key)
-                .iter()
-                .map(|session| session.1.clone())
-                .collect(),
-        };
-        Some((key.log, progress))
-    })
+impl Shares {
+    /// The progress in each share partition whose state this broker has loaded.
+    pub fn share_progress(&self) -> impl Iterator<Item = (LogId, ShareProgress)> {
+        self.partitions.iter().filter_map(|(key, shared)| {
+            let records = shared.records.as_ref()?;
+            let progress = ShareProgress {
+                group: key.group.clone(),
+                start: records.start(),
+                has_begun: records.has_stored_start(),
+                read_committed: shared.config.read_committed,
+                members: self
+                    .schedule
+                    .sessions(key)
+                    .iter()
+                    .map(|session| session.1.clone())
+                    .collect(),
+            };
+            Some((key.log, progress))
+        })
+    }
 }
 
 /// A share group has got records of a partition, and has not finished them all.
@@ -78,16 +79,16 @@ impl Shares {
             None => self.left_behind.remove(key),
         };
     }
-}
 
-/// The logs and groups with unfinished records, including those whose members have all gone.
-pub fn unfinished_shares(shares: &Shares) -> impl Iterator<Item = (LogId, &str, Unfinished)> {
-    let loaded = shares
-        .partitions
-        .iter()
-        .filter_map(|(key, shared)| Some((key, shared.unfinished()?)));
-    let left = shares.left_behind.iter().map(|(key, it)| (key, *it));
-    loaded
-        .chain(left)
-        .map(|(key, it)| (key.log, key.group.as_str(), it))
+    /// The logs and groups with unfinished records, including those whose members have all gone.
+    pub fn unfinished_shares(&self) -> impl Iterator<Item = (LogId, &str, Unfinished)> {
+        let loaded = self
+            .partitions
+            .iter()
+            .filter_map(|(key, shared)| Some((key, shared.unfinished()?)));
+        let left = self.left_behind.iter().map(|(key, it)| (key, *it));
+        loaded
+            .chain(left)
+            .map(|(key, it)| (key.log, key.group.as_str(), it))
+    }
 }

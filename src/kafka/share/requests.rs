@@ -107,19 +107,9 @@ fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
 }
 
 impl Shares {
-    /// Takes a ShareFetch. `tick` answers it, unless it is refused.
+    /// Takes a ShareFetch. `tick` answers it, unless it is refused. It acquires no records of the
+    /// partitions `skipped`.
     pub fn fetch(
-        &mut self,
-        cx: &mut Context<'_>,
-        requester: Requester,
-        request: ShareFetchRequest,
-    ) {
-        self.fetch_without(cx, requester, request, Vec::new());
-    }
-
-    /// Like `fetch`, but acquires no records of the partitions `skipped`.
-    #[doc(hidden)]
-    pub fn fetch_without(
         &mut self,
         cx: &mut Context<'_>,
         requester: Requester,
@@ -136,7 +126,6 @@ impl Shares {
     }
 
     /// The partitions that a request fetches because they are in its session.
-    #[doc(hidden)]
     pub fn session_partitions(&self, request: &ShareFetchRequest) -> Vec<LogId> {
         let (Some(group), Some(member)) = (&request.group_id, &request.member_id) else {
             return Vec::new();

@@ -28,13 +28,13 @@ pub struct BoundedMemory {
     poisoned: SortedSet<LogId>,
 }
 
-/// Lifts the limit during a restore whose data is known to fit. The restore has deleted the old
-/// data, so it must not fail.
-pub fn set_unbounded(memory: &mut BoundedMemory, is_unbounded: bool) {
-    memory.is_unbounded = is_unbounded;
-}
-
 impl BoundedMemory {
+    /// Lifts the limit during a restore whose data is known to fit. The restore has deleted the old
+    /// data, so it must not fail.
+    pub fn set_unbounded(&mut self, is_unbounded: bool) {
+        self.is_unbounded = is_unbounded;
+    }
+
     /// True while clients' records are refused.
     pub fn is_full(&self) -> bool {
         self.refused_bytes.is_some()

@@ -13,14 +13,13 @@ pub mod change;
 pub mod conformance;
 pub mod database;
 pub mod folder;
-#[doc(hidden)]
-pub mod formats;
 pub mod memory;
 pub mod scheduler;
 pub mod space;
 pub mod wal;
 
-pub use bundle::bundle;
+pub use bundle::{bundle, unbundle};
+pub use wal::entry::decode as decode_entry;
 
 use std::cell::RefCell;
 
@@ -28,7 +27,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult, Recovered, RecoveredLog, SegmentRow};
-use tabmq_log::{LogOpening, Opened, Rescan};
+use tabmq_log::{LogOpening, Opened};
 
 /// Approximate number of bytes of chunks in memory at once while logs are opened.
 const OPENING_BYTES: usize = 4 * 1024 * 1024;
@@ -135,7 +134,8 @@ pub async fn open_logs_with(
     };
     read_ends(storage, starts, scan).await?;
 
-    // A log that has lost a segment row needs a second scan, from the segment before (`Rescan`).
+    // A log that has lost a segment row needs a second scan, from the segment before
+    // (`LogOpening::begin_rescan`).
     let rescans = logs.iter_mut().filter_map(|(log, opening)| {
         Some(Progress {
             log: *log,

@@ -21,7 +21,7 @@ mod tests;
 use std::collections::VecDeque;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Instant, Skewed};
+use tabmq_base::time::Instant;
 use tabmq_queues::{ConnectionId, Output, Queues, SessionId};
 
 use crate::messages::transfer::Transfer;

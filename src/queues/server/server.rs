@@ -11,7 +11,7 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, Skew, earliest};
 use tabmq_client::ClientOptions;
 use tabmq_client::net::Net;
 use tabmq_queues::faults::{Hit, Rule};
@@ -142,23 +142,21 @@ impl Server {
     pub fn is_advancing(&self) -> bool {
         self.clock.is_moving()
     }
-}
 
-impl Skewed for Server {
-    fn skew(&self) -> Skew {
+    /// The last skew that was set. At first both clocks are the same.
+    pub fn skew(&self) -> Skew {
         self.net.skew()
     }
 
-    fn set_skew(&mut self, skew: Skew) {
+    /// Sets how dates differ from `now`. A host calls it before each input.
+    pub fn set_skew(&mut self, skew: Skew) {
         self.net.set_skew(skew);
         self.topics.set_skew(skew);
         self.queues
             .iter_mut()
             .for_each(|queues| queues.set_skew(skew));
     }
-}
 
-impl Server {
     /// Call it before the first turn.
     pub fn set_limits(&mut self, limits: Limits) {
         self.limits = limits;

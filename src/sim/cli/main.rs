@@ -27,7 +27,7 @@ mod native {
     use std::time::{Duration, Instant};
 
     use tabmq_queue_sim::simulation as queues;
-    use tabmq_sim::{Failure, FullPlan, shrink_full};
+    use tabmq_sim::{Failure, Plan, run_and_trace, shrink};
 
     /// The result of one seed, of either simulator.
     struct SeedResult {
@@ -202,12 +202,12 @@ mod native {
     }
 
     fn run_kafka(seed: u64, arguments: &Arguments, is_traced: bool) -> SeedResult {
-        let drawn = FullPlan::draw(seed);
+        let drawn = Plan::draw(seed);
         let numbers = arguments.faults.clone().unwrap_or_else(|| drawn.numbers());
-        let (outcome, reached) = drawn.with_faults(&numbers).run(is_traced);
+        let outcome = run_and_trace(&drawn.with_faults(&numbers), is_traced);
 
         let failure = outcome.violation.is_some().then(|| {
-            let failure = shrink_full(&drawn, numbers, outcome.clone());
+            let failure = shrink(&drawn, numbers, outcome.clone());
             let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
             Failure {
                 trace_lines,
@@ -220,6 +220,7 @@ mod native {
             events,
             digest,
             duration,
+            reached,
             trace,
             ..
         } = outcome;

@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use tabmq_base::time::{Duration, Instant, earliest};
-use tabmq_client::{CallId, Client, ClientError, ClientInput, Producer};
+use tabmq_client::{CallId, Client, ClientError, ClientInput};
 
-use super::connected::{ClientNotification, ConnectedClient, connect_with_date};
+use super::connected::{ClientNotification, ConnectedClient};
 use super::event::ToClient;
 use super::world::World;
 
@@ -139,18 +139,9 @@ pub struct Clients {
 impl Clients {
     /// Starts a client.
     pub fn add<C: Client + 'static>(&mut self, machine: C) -> Handle<C> {
-        self.add_connected(ConnectedClient::new(machine))
-    }
-
-    /// Starts a producer that follows the wall clock.
-    pub(crate) fn add_producer(&mut self, producer: Producer) -> Handle<Producer> {
-        self.add_connected(connect_with_date(producer))
-    }
-
-    fn add_connected<C: Client + 'static>(&mut self, connected: ConnectedClient<C>) -> Handle<C> {
         let wake_at = Rc::<Cell<Option<Instant>>>::default();
         let driver = Rc::new(RefCell::new(ClientDriver {
-            connected,
+            connected: ConnectedClient::new(machine),
             wake_at: wake_at.clone(),
             next_call: 0,
             unanswered: BTreeSet::new(),

@@ -1,5 +1,5 @@
 //! Faults of the computer that runs the brokers, as data: sleep, clock changes and storage trouble.
-//! They are separate from `FaultKind`, because that enum is public and can't get more variants.
+//! They have a random generator of their own, so a seed's other faults don't depend on them.
 
 use std::fmt;
 

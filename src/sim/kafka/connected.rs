@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use tabmq_base::time::{Instant, Skew, Skewed};
+use tabmq_base::time::Instant;
 use tabmq_base::types::BrokerId;
 use tabmq_client::{CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, NetOutput};
 
 use super::event::ToClient;
 use super::tap::ClientConn;
 use super::wall_clock::shifted;
-use super::world::{HasWallClock, World};
+use super::world::World;
 
 /// A result or an event that a client passes to the program that uses it.
 #[derive(Debug, Clone)]
@@ -27,20 +27,9 @@ pub struct ConnectedClient<C> {
     /// The client's id for each connection, by the world's id, and the reverse.
     by_world: BTreeMap<ClientConn, ConnId>,
     by_client: BTreeMap<ConnId, ClientConn>,
-    /// Tells the client how the date differs from its clock. `None` for a client that needs no
-    /// dates.
-    set_skew: Option<fn(&mut C, Skew)>,
     /// How far the date was ahead of the world's time at the client's first input: see
     /// `wall_clock`.
     origin_ms: Option<i64>,
-}
-
-/// As `ConnectedClient::new`, for a client that needs dates.
-pub fn connect_with_date<C: Client + Skewed>(machine: C) -> ConnectedClient<C> {
-    ConnectedClient {
-        set_skew: Some(C::set_skew),
-        ..ConnectedClient::new(machine)
-    }
 }
 
 impl<C: Client> ConnectedClient<C> {
@@ -50,7 +39,6 @@ impl<C: Client> ConnectedClient<C> {
             machine,
             by_world: BTreeMap::new(),
             by_client: BTreeMap::new(),
-            set_skew: None,
             origin_ms: None,
         }
     }
@@ -71,12 +59,8 @@ impl<C: Client> ConnectedClient<C> {
         let origin_ms = *self
             .origin_ms
             .get_or_insert_with(|| world.wall_clock().ahead_ms());
-        if let Some(set_skew) = self.set_skew {
-            set_skew(
-                &mut self.machine,
-                world.wall_clock().skew(world.now(), origin_ms),
-            );
-        }
+        self.machine
+            .set_skew(world.wall_clock().skew(world.now(), origin_ms));
 
         self.machine.handle(shifted(world.now(), origin_ms), input);
         loop {

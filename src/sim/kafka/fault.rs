@@ -429,21 +429,6 @@ impl FaultKind {
         }
     }
 
-    /// True if the fault ends a broker at its beginning or while it lasts.
-    pub fn ends_brokers(&self) -> bool {
-        use FaultKind::*;
-        matches!(
-            self,
-            Crash { .. }
-                | CrashAfterIos { .. }
-                | CrashAll { .. }
-                | CrashOthers { .. }
-                | PowerLoss { .. }
-                | LoseStorage { .. }
-                | Stop { .. }
-        )
-    }
-
     /// Ends the fault.
     pub fn end(&self, world: &mut World) {
         match *self {

@@ -5,7 +5,6 @@ use std::cell::Cell;
 
 /// What a host does wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum HostBug {
     /// A process takes the date from its monotonic clock.
     DateIgnoresSleep,

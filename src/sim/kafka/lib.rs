@@ -56,13 +56,13 @@ mod workload;
 mod world;
 
 pub use computer::ComputerFault;
-pub use connected::{ClientNotification, ConnectedClient, connect_with_date};
+pub use connected::{ClientNotification, ConnectedClient};
 pub use event::ToClient;
 pub use fault::{Fault, FaultKind};
 pub use host_bug::HostBug;
-pub use run::{FullPlan, Outcome, Plan, run, run_and_trace};
-pub use schedule::{Affected, Reached, Schedule, WithComputer};
-pub use shrink::{Failure, run_seed, shrink, shrink_full};
+pub use run::{Outcome, Plan, run, run_and_trace};
+pub use schedule::{Affected, Reached, Schedule};
+pub use shrink::{Failure, shrink};
 pub use tap::{ClientConn, InFlightId, TapEvent, Wire};
 pub use wall_clock::WallClock;
-pub use world::{HasWallClock, Impairment, Latencies, World};
+pub use world::{Impairment, Latencies, World};

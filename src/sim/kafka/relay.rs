@@ -106,8 +106,7 @@ impl Relay {
             protocol,
             ..self.consumer.clone()
         }));
-        let producer =
-            clients.add_producer(Producer::new(self.producer.clone(), self.rng.next_u64()));
+        let producer = clients.add(Producer::new(self.producer.clone(), self.rng.next_u64()));
         producer.call(world, ProducerCall::Begin);
         let step = Step::Beginning;
         self.processes.push(Process {

@@ -13,7 +13,7 @@ use super::computer::ComputerFault;
 use super::fault::{self, Fault, VOTERS};
 use super::invariants::{Checker, DatesHold, Violation, all_caught_up, metadata_caught_up};
 use super::outage;
-use super::schedule::{Reached, Schedule, WithComputer};
+use super::schedule::{Reached, Schedule};
 use super::workload::{CONSUMERS, Workload};
 use super::world::{Latencies, World};
 
@@ -39,8 +39,10 @@ pub struct Plan {
     pub latencies: Latencies,
     /// All faults begin within this time.
     pub span: Duration,
-    /// The faults.
+    /// The faults of the cluster.
     pub faults: Vec<Fault>,
+    /// The faults of the computer, such as sleep. They are numbered after the cluster's.
+    pub computer: Vec<ComputerFault>,
 }
 
 impl Plan {
@@ -69,7 +71,21 @@ impl Plan {
             latencies,
             span,
             faults,
+            computer: ComputerFault::draw(seed, brokers, span),
         }
+    }
+
+    /// The same plan on a computer without faults.
+    pub fn without_computer(self) -> Plan {
+        Plan {
+            computer: Vec::new(),
+            ..self
+        }
+    }
+
+    /// The numbers of all faults.
+    pub fn numbers(&self) -> Vec<usize> {
+        (0..self.faults.len() + self.computer.len()).collect()
     }
 
     /// The same plan with only these of its faults, by number.
@@ -79,8 +95,12 @@ impl Plan {
             .iter()
             .enumerate()
             .filter(|(number, _)| kept.contains(number));
+        let computer = (self.faults.len()..)
+            .zip(&self.computer)
+            .filter(|(number, _)| kept.contains(number));
         Plan {
             faults: faults.map(|(_, fault)| fault.clone()).collect(),
+            computer: computer.map(|(_, fault)| *fault).collect(),
             ..self.clone()
         }
     }
@@ -100,49 +120,6 @@ impl Plan {
 
     fn configs(&self) -> Vec<BrokerConfig> {
         (1..=self.brokers as i32).map(config).collect()
-    }
-}
-
-/// A plan that also has faults of the computer, such as sleep. These are numbered after the
-/// cluster's faults.
-#[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct FullPlan {
-    /// The brokers and their faults.
-    pub cluster: Plan,
-    /// The faults of the computer.
-    pub computer: Vec<ComputerFault>,
-}
-
-impl FullPlan {
-    /// Draws everything from the seed.
-    pub fn draw(seed: u64) -> FullPlan {
-        let cluster = Plan::draw(seed);
-        FullPlan {
-            computer: ComputerFault::draw(seed, cluster.brokers, cluster.span),
-            cluster,
-        }
-    }
-
-    /// The numbers of all faults.
-    pub fn numbers(&self) -> Vec<usize> {
-        (0..self.cluster.faults.len() + self.computer.len()).collect()
-    }
-
-    /// The same plan with only these of its faults, by number.
-    pub fn with_faults(&self, kept: &[usize]) -> FullPlan {
-        let computer = (self.cluster.faults.len()..)
-            .zip(&self.computer)
-            .filter(|(number, _)| kept.contains(number));
-        FullPlan {
-            cluster: self.cluster.with_faults(kept),
-            computer: computer.map(|(_, fault)| *fault).collect(),
-        }
-    }
-
-    /// Like [`run_and_trace`], but also injects the faults of the computer, and counts them.
-    pub fn run(&self, always_traces: bool) -> (Outcome, Reached) {
-        run_with(&self.cluster, &self.computer, always_traces)
     }
 }
 
@@ -194,6 +171,8 @@ pub struct Outcome {
     pub duration: Duration,
     /// The number of records acknowledged with acks=all.
     pub acked: usize,
+    /// How often the run has reached each situation of interest.
+    pub reached: Reached,
     /// The broken invariant, if any.
     pub violation: Option<Violation>,
     /// The events of the run, a line each: faults, cluster events, and results of clients.
@@ -208,11 +187,7 @@ pub fn run(plan: &Plan) -> Outcome {
 
 /// As [`run`]. With `always`, the outcome of a run without a violation has its trace, too.
 pub fn run_and_trace(plan: &Plan, always: bool) -> Outcome {
-    run_with(plan, &[], always).0
-}
-
-fn run_with(plan: &Plan, computer: &[ComputerFault], always: bool) -> (Outcome, Reached) {
-    let mut run = Run::new(plan, computer);
+    let mut run = Run::new(plan);
     let result = catch_unwind(AssertUnwindSafe(|| run.run_phases()));
     let violation = match result {
         Ok(checked) => checked.err(),
@@ -235,15 +210,15 @@ fn run_with(plan: &Plan, computer: &[ComputerFault], always: bool) -> (Outcome, 
     let mut reached = run.schedule.reached();
     reached.extend((run.dates.expiries > 0).then_some(("records expire", run.dates.expiries)));
 
-    let outcome = Outcome {
+    Outcome {
         events: run.world.steps(),
         digest: run.world.digest(),
         duration: run.world.now().since(START),
         acked: run.workload.acked(),
+        reached,
         violation,
         trace,
-    };
-    (outcome, reached)
+    }
 }
 
 /// The state of a run in progress.
@@ -260,15 +235,15 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    fn new(plan: &'a Plan, computer: &[ComputerFault]) -> Self {
+    fn new(plan: &'a Plan) -> Self {
         Self {
             plan,
             world: plan.world(),
             workload: Workload::new(plan.seed ^ 0x77ad, START, plan.brokers),
             checker: Checker::default(),
-            schedule: Schedule::new(plan.faults.clone(), START).with_computer(computer),
+            schedule: Schedule::new(plan.faults.clone(), plan.computer.clone()),
             dates: DatesHold::default(),
-            date_moves: computer.iter().any(ComputerFault::moves_date),
+            date_moves: plan.computer.iter().any(ComputerFault::moves_date),
             turns: 0,
         }
     }

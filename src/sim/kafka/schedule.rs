@@ -13,7 +13,7 @@ use super::computer::{ComputerFault, Kind};
 use super::fault::{Fault, FaultKind, VOTERS};
 use super::invariants::{Checker, metadata_caught_up};
 use super::outage::Outage;
-use super::world::{HasWallClock, World};
+use super::world::World;
 
 /// A broker notices every pause that is at least this long: a session in the profile `lab`.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
@@ -27,14 +27,6 @@ const FOREVER: Duration = Duration::from_secs(3600);
 
 /// How often a run has reached each situation of interest.
 pub type Reached = BTreeMap<&'static str, u64>;
-
-/// A schedule that also has the faults of the computer.
-pub trait WithComputer {
-    /// Adds these faults before the start. They are numbered after the cluster's faults.
-    fn with_computer(self, faults: &[ComputerFault]) -> Self;
-    /// How many of each kind have happened.
-    fn reached(&self) -> Reached;
-}
 
 /// The clients of a run, as far as faults concern them.
 pub trait Affected {
@@ -84,25 +76,12 @@ pub struct Schedule {
     pub told: Vec<(Instant, String)>,
 }
 
-impl WithComputer for Schedule {
-    fn with_computer(self, faults: &[ComputerFault]) -> Self {
-        Self {
-            computer: faults.to_vec(),
-            ..self
-        }
-    }
-
-    fn reached(&self) -> Reached {
-        self.reached.clone()
-    }
-}
-
 impl Schedule {
-    /// A schedule that has not started.
-    pub fn new(faults: Vec<Fault>, _now: Instant) -> Self {
+    /// A schedule that has not started. The computer's faults are numbered after the cluster's.
+    pub fn new(faults: Vec<Fault>, computer: Vec<ComputerFault>) -> Self {
         Self {
             faults,
-            computer: Vec::new(),
+            computer,
             reached: Reached::new(),
             postponements: 0,
             has_disturbed: false,
@@ -111,6 +90,11 @@ impl Schedule {
             restarts: BTreeSet::new(),
             told: Vec::new(),
         }
+    }
+
+    /// How many faults of each kind have happened.
+    pub fn reached(&self) -> Reached {
+        self.reached.clone()
     }
 
     /// Schedules the faults, whose times count from `begin`.

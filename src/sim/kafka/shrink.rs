@@ -1,6 +1,6 @@
 //! Shrinks a failing run to the faults that it needs to fail.
 
-use super::run::{FullPlan, Outcome, Plan, run};
+use super::run::{Outcome, Plan, run};
 
 /// How many of the last lines of a trace are printed.
 const TRACE_LINES: usize = 80;
@@ -10,8 +10,7 @@ const TRACE_LINES: usize = 80;
 pub struct Failure {
     /// The seed of the run.
     pub seed: u64,
-    /// The plan with only the faults that the violation needs. It lacks the `ComputerFault`s, which
-    /// only `kept` names.
+    /// The plan with only the faults that the violation needs.
     pub plan: Plan,
     /// The numbers of these faults in the seed's list.
     pub kept: Vec<usize>,
@@ -21,31 +20,9 @@ pub struct Failure {
     pub trace_lines: usize,
 }
 
-/// Runs a seed. If the run fails, shrinks it.
-pub fn run_seed(seed: u64) -> (Outcome, Option<Failure>) {
-    let plan = Plan::draw(seed);
-    let outcome = run(&plan);
-    let failure = outcome
-        .violation
-        .is_some()
-        .then(|| shrink(&plan, outcome.clone()));
-    (outcome, failure)
-}
-
-/// Removes one fault after another, as long as a violation of the same invariant remains.
-pub fn shrink(plan: &Plan, outcome: Outcome) -> Failure {
-    shrink_full(
-        &FullPlan {
-            cluster: plan.clone(),
-            computer: Vec::new(),
-        },
-        (0..plan.faults.len()).collect(),
-        outcome,
-    )
-}
-
-/// As [`shrink`], for a run with the faults in `kept`.
-pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> Failure {
+/// Removes one of the faults in `kept` after another, as long as a violation of the same invariant
+/// remains.
+pub fn shrink(plan: &Plan, mut kept: Vec<usize>, outcome: Outcome) -> Failure {
     let invariant = |outcome: &Outcome| {
         outcome
             .violation
@@ -59,7 +36,7 @@ pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> F
         index -= 1;
         let mut fewer = kept.clone();
         fewer.remove(index);
-        let (outcome, _) = plan.with_faults(&fewer).run(false);
+        let outcome = run(&plan.with_faults(&fewer));
         if outcome.violation.is_some() && invariant(&outcome) == invariant(&best) {
             kept = fewer;
             best = outcome;
@@ -68,7 +45,7 @@ pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> F
         }
     }
 
-    let plan = plan.cluster.with_faults(&kept);
+    let plan = plan.with_faults(&kept);
     Failure {
         seed: plan.seed,
         plan,
@@ -97,14 +74,7 @@ impl std::fmt::Display for Failure {
         for (number, fault) in self.kept.iter().zip(&plan.faults) {
             writeln!(f, "  {number}: {fault}")?;
         }
-        let drawn = FullPlan::draw(self.seed);
-        let computer = (drawn.cluster.faults.len()..).zip(&drawn.computer);
-        for (number, fault) in computer.filter(|(at, _)| {
-            self.kept
-                .iter()
-                .skip(plan.faults.len())
-                .any(|kept| kept == at)
-        }) {
+        for (number, fault) in self.kept.iter().skip(plan.faults.len()).zip(&plan.computer) {
             writeln!(f, "  {number}: {fault}")?;
         }
 

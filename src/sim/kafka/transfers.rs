@@ -97,7 +97,7 @@ impl Transfers {
     fn start_process(&mut self, clients: &mut Clients, now: Instant) {
         self.processes_started += 1;
         let name = format!("mover {}", self.processes_started);
-        let handle = clients.add_producer(Producer::new(self.options.clone(), self.rng.next_u64()));
+        let handle = clients.add(Producer::new(self.options.clone(), self.rng.next_u64()));
         self.processes.push(Process {
             name,
             handle,

@@ -14,9 +14,9 @@ use tabmq_base::types::{BrokerId, Compression, Offset, TopicName, TopicPartition
 use tabmq_broker::Broker;
 use tabmq_client::{
     Admin, AdminCall, Assignor, CallId, ClientError, ClientOptions, Consumer, ConsumerCall,
-    ConsumerEvent, ConsumerOptions, ConsumerReply, DeliveryControl, FailureKind, FetchedBatch,
-    GroupProtocol, NewTopic, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord,
-    ProducerReply, SendResult,
+    ConsumerEvent, ConsumerOptions, ConsumerReply, FailureKind, FetchedBatch, GroupProtocol,
+    NewTopic, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply,
+    SendResult,
 };
 
 use super::audit::{Audit, committed_reader};
@@ -166,7 +166,7 @@ impl Workload {
             .iter()
             .map(|kind| ProducerLoad {
                 name: kind.name,
-                handle: clients.add_producer(Producer::new(
+                handle: clients.add(Producer::new(
                     producer_options(kind, &mut rng, brokers),
                     rng.next_u64(),
                 )),

@@ -15,7 +15,7 @@ use tabmq_queue_server::{
     Input, Options, Output, Peer, ProtocolKind, Server, Sharing, SocketId, State, WINDOW_BYTES,
 };
 use tabmq_queues::{Event, Queues};
-use tabmq_sim::{HasWallClock, ToClient, World};
+use tabmq_sim::{ToClient, World};
 
 use crate::process::Process;
 

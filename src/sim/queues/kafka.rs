@@ -11,7 +11,7 @@ use tabmq_client::{
 };
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::{Record, decode_records};
-use tabmq_sim::{ClientNotification, ConnectedClient, ToClient, World, connect_with_date};
+use tabmq_sim::{ClientNotification, ConnectedClient, ToClient, World};
 
 /// A client, with the results of its calls.
 #[derive(Clone)]
@@ -85,7 +85,7 @@ pub(crate) fn producer_with(
         }),
         create_topics: true,
     };
-    KafkaClient::new(connect_with_date(Producer::new(options, seed)))
+    KafkaClient::new(ConnectedClient::new(Producer::new(options, seed)))
 }
 
 fn options(world: &World, name: &str) -> ClientOptions {

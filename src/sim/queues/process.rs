@@ -2,10 +2,10 @@
 
 use std::convert::Infallible;
 
-use tabmq_base::time::{Duration, Instant, Skew, Skewed};
+use tabmq_base::time::{Duration, Instant, Skew};
 use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
 use tabmq_queue_server::{Input, Output, Server, State};
-use tabmq_sim::{ClientNotification, ConnectedClient, ToClient, World, connect_with_date};
+use tabmq_sim::{ClientNotification, ConnectedClient, ToClient, World};
 
 /// Adapts a queue server to the `Client` trait, so that `ConnectedClient` can connect it with the brokers.
 /// One call carries all inputs of a turn, and each output that is not for a broker becomes an
@@ -36,6 +36,10 @@ impl Client for AsClient {
     type Call = Turn;
     type Reply = Infallible;
     type Event = Output;
+
+    fn set_skew(&mut self, skew: Skew) {
+        self.server.set_skew(skew);
+    }
 
     fn take(&mut self, now: Instant, input: ClientInput<Turn>) {
         match input {
@@ -72,16 +76,6 @@ impl Client for AsClient {
     }
 }
 
-impl Skewed for AsClient {
-    fn skew(&self) -> Skew {
-        self.server.skew()
-    }
-
-    fn set_skew(&mut self, skew: Skew) {
-        self.server.set_skew(skew);
-    }
-}
-
 fn from_broker(input: ClientInput<Turn>) -> Input {
     Input::Kafka(match input {
         ClientInput::Opened(conn) => ClientInput::Opened(conn),
@@ -105,7 +99,7 @@ pub(crate) struct Process {
 
 impl Process {
     pub(crate) fn new(server: Server) -> Self {
-        let connected = connect_with_date(AsClient {
+        let connected = ConnectedClient::new(AsClient {
             server,
             declines: false,
         });

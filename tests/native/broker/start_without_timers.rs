@@ -3,7 +3,7 @@
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::Duration;
 use tabmq_base::types::BrokerId;
-use tabmq_broker::{Broker, HoldClients, use_test_profile};
+use tabmq_broker::Broker;
 use tabmq_protocol::frame::FrameReader;
 use tabmq_protocol::messages::{self, *};
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
@@ -434,7 +434,7 @@ fn errors_of_transactions(has_test_profile: bool) -> Vec<i16> {
     produce_first_records(&mut bench);
     let world = &mut bench.world;
     for id in world.ids().into_iter().filter(|_| has_test_profile) {
-        use_test_profile(world.broker_mut(id).unwrap());
+        world.broker_mut(id).unwrap().use_test_profile();
     }
 
     let id = TransactionalId("billing".into());

@@ -254,10 +254,10 @@ fn an_admin_manages_topics_configs_and_groups_through_any_broker() {
             panic!()
         };
         assert!(groups.is_empty());
-        let set = AdminCall::SetOffsets {
+        let set = AdminCall::CommitOffsets {
             group: "g".to_owned(),
             topic: "x".to_owned(),
-            partitions: vec![(0, 7)],
+            partitions: vec![(0, 7, None)],
         };
         rig.answer(&admin, set, ms(8000)).unwrap();
         let Ok(AdminReply::Groups(groups)) = rig.answer(&admin, AdminCall::ListGroups, soon) else {

@@ -7,7 +7,6 @@ use std::rc::Rc;
 use tabmq_base::rng::Rng;
 use tabmq_base::time::Instant;
 use tabmq_base::types::TopicName;
-use tabmq_client::DeliveryControl;
 use tabmq_client::*;
 use tabmq_sim::clients::Handle;
 

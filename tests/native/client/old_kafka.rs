@@ -374,10 +374,10 @@ fn an_admin_call_works_or_names_the_release_that_it_needs() {
             "",
         ),
         (
-            SetOffsets {
+            CommitOffsets {
                 group: "h".to_owned(),
                 topic: topic(),
-                partitions: vec![(0, 0)],
+                partitions: vec![(0, 0, None)],
             },
             0,
             "",

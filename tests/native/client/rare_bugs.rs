@@ -1,4 +1,4 @@
-//! Scenarios for known bugs that the simulator seldom reaches (`Mutation::RARE`). Each runs without
+//! Scenarios for known bugs that the simulator seldom reaches. Each runs without
 //! its bug and with it.
 
 use bytes::Bytes;

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use tabmq_base::time::Duration;
 use tabmq_base::types::{Offset, TopicName};
 use tabmq_client::*;
-use tabmq_client::{BatchCall, BatchClient, Bound, Writes};
+use tabmq_client::{Bound, Copier, CopierCall, Writes};
 use tabmq_protocol::error::wire_name;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_protocol::{ApiKey, ErrorCode, supported_versions};
@@ -142,30 +142,30 @@ fn copier(release: Option<Release>) -> Program {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.push(1, None, Some(b"copied"), &[]);
         let calls = [
-            BatchCall::ListOffset {
+            CopierCall::ListOffset {
                 topic: topic(),
                 partition: 0,
                 bound: Bound::HighWatermark,
             },
-            BatchCall::ReadCommitted {
+            CopierCall::ReadCommitted {
                 topic: topic(),
                 partition: 0,
                 offsets: Offset(0)..Offset(1),
             },
-            BatchCall::Init(Writes::InTransactions(LONG)),
-            BatchCall::Basic(CopierCall::Append {
+            CopierCall::Init(Writes::InTransactions(LONG)),
+            CopierCall::Append {
                 topic: topic(),
                 partition: 0,
                 batches: batch.build(),
-            }),
-            BatchCall::Commit {
+            },
+            CopierCall::Commit {
                 group: run.name.clone(),
                 topic: topic(),
                 offsets: vec![(0, Offset(1))],
             },
         ];
         run.with(
-            BatchClient::new(client_options("copier"), LONG, Some(run.name.clone())),
+            Copier::new(client_options("copier"), LONG, Some(run.name.clone())),
             |rig, client| {
                 calls
                     .into_iter()
@@ -348,10 +348,10 @@ fn topic_calls(name: String) -> Vec<AdminCall> {
 fn group_calls(group: String) -> Vec<AdminCall> {
     vec![
         AdminCall::DescribeGroups(vec![group.clone()]),
-        AdminCall::SetOffsets {
+        AdminCall::CommitOffsets {
             group: group.clone(),
             topic: TOPIC.to_owned(),
-            partitions: vec![(0, 0)],
+            partitions: vec![(0, 0, None)],
         },
         AdminCall::FetchOffsets {
             group: group.clone(),

@@ -5,7 +5,6 @@
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, TopicName};
-use tabmq_client::DeliveryControl;
 use tabmq_client::*;
 use tabmq_sim::clients::Handle;
 use tabmq_sim::{Latencies, World};

@@ -11,9 +11,7 @@ use tabmq_base::types::{
     LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid,
 };
 use tabmq_log::io::{Chunk, IoOp, SegmentRow};
-use tabmq_log::{
-    CompactionRules, Damaged, LogConfig, LogOpening, Losses, PartitionLog, RecoveryReport,
-};
+use tabmq_log::{CompactionRules, Damaged, LogConfig, LogOpening, PartitionLog, RecoveryReport};
 use tabmq_protocol::batch::{batches, set_base_offset, set_leader_epoch};
 use tabmq_protocol::marker::TxnMarker;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};

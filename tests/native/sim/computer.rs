@@ -1,10 +1,10 @@
 //! Simulates clusters on a computer that sleeps, sets its clock, and loses or stalls its storage.
-//! `Plan`, which the other tests run, lacks these faults.
+//! The other tests leave these faults out.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use tabmq_sim::{FullPlan, HostBug, shrink_full};
+use tabmq_sim::{HostBug, Plan, run, shrink};
 
 /// Each known bug, and an invariant that must report it.
 const KNOWN_BUGS: [(HostBug, &str); 4] = [
@@ -14,22 +14,22 @@ const KNOWN_BUGS: [(HostBug, &str); 4] = [
     (HostBug::WritesWaitForEver, "progress"),
 ];
 
-fn plans(seeds: RangeInclusive<u64>) -> impl Iterator<Item = FullPlan> {
+fn plans(seeds: RangeInclusive<u64>) -> impl Iterator<Item = Plan> {
     seeds
-        .map(FullPlan::draw)
+        .map(Plan::draw)
         .filter(|plan| !plan.computer.is_empty())
 }
 
 /// Returns the situations that the runs have reached.
 fn check(seeds: RangeInclusive<u64>) -> BTreeSet<&'static str> {
     let reached = plans(seeds).flat_map(|plan| {
-        let (outcome, reached) = plan.run(false);
+        let outcome = run(&plan);
         assert!(
             outcome.violation.is_none(),
             "{}",
-            shrink_full(&plan, plan.numbers(), outcome)
+            shrink(&plan, plan.numbers(), outcome)
         );
-        reached.into_keys()
+        outcome.reached.into_keys()
     });
     reached.collect()
 }
@@ -63,7 +63,7 @@ fn no_later_seed_is_harmed_by_the_computer() {
 fn known_bugs_of_hosts_are_found_and_shrunk_to_a_fault_of_the_computer() {
     for (bug, invariant) in KNOWN_BUGS {
         HostBug::switch_on(Some(bug));
-        let mut runs = plans(1..=200).map(|plan| (plan.run(false).0, plan));
+        let mut runs = plans(1..=200).map(|plan| (run(&plan), plan));
         let found = runs.find(|(outcome, _)| {
             outcome
                 .violation
@@ -72,7 +72,7 @@ fn known_bugs_of_hosts_are_found_and_shrunk_to_a_fault_of_the_computer() {
         });
         let (outcome, plan) =
             found.unwrap_or_else(|| panic!("{invariant} finds {bug:?} with no seed"));
-        let failure = shrink_full(&plan, plan.numbers(), outcome);
+        let failure = shrink(&plan, plan.numbers(), outcome);
         let replay = plan.with_faults(&failure.kept);
         let needed = replay.computer.last().expect("the bug needs such a fault");
         assert!(
@@ -80,14 +80,14 @@ fn known_bugs_of_hosts_are_found_and_shrunk_to_a_fault_of_the_computer() {
                 .to_string()
                 .contains(&format!(": {needed}\nviolated"))
         );
-        assert_eq!(replay.run(false).0.violation, failure.outcome.violation);
+        assert_eq!(run(&replay).violation, failure.outcome.violation);
         println!(
             "{bug:?}: seed {}, {needed}: {:?}",
             failure.seed, failure.outcome.violation
         );
         HostBug::switch_on(None);
         assert_eq!(
-            replay.run(false).0.violation,
+            run(&replay).violation,
             None,
             "seed {} fails without {bug:?}, too",
             failure.seed

@@ -36,7 +36,14 @@ const LATE: &[(Mutation, u64)] = &[
 /// The first seed that finds the bug, and the invariant that failed.
 fn found_by(bug: Mutation) -> Option<(u64, String)> {
     switch_on(Some(bug));
-    let finds = |seed| Some((seed, run(&Plan::draw(seed)).violation?.to_string()));
+    let finds = |seed| {
+        Some((
+            seed,
+            run(&Plan::draw(seed).without_computer())
+                .violation?
+                .to_string(),
+        ))
+    };
     let mut seeds = seeds::fixed();
     seeds.sort_by_key(|seed| !LATE.contains(&(bug, *seed)));
     let found = seeds.into_iter().find_map(finds);

@@ -10,7 +10,7 @@ use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use tabmq_sim::{Failure, Plan, run, run_seed};
+use tabmq_sim::{Failure, Plan, run, shrink};
 
 /// The fixed seeds that CI has no time for.
 const LATER: RangeInclusive<u64> = 61..=300;
@@ -40,9 +40,13 @@ fn check(seeds: Vec<u64>) {
         for _ in 0..threads {
             scope.spawn(|| {
                 while let Some(seed) = seeds.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let (outcome, failure) = run_seed(*seed);
+                    let plan = Plan::draw(*seed).without_computer();
+                    let outcome = run(&plan);
                     acked.fetch_add(outcome.acked as u64, Ordering::Relaxed);
-                    failures.lock().unwrap().extend(failure);
+                    if outcome.violation.is_some() {
+                        let failure = shrink(&plan, plan.numbers(), outcome);
+                        failures.lock().unwrap().push(failure);
+                    }
                 }
             });
         }
@@ -62,7 +66,7 @@ fn check(seeds: Vec<u64>) {
 #[test]
 fn the_run_of_one_seed_is_the_same_twice() {
     for seed in 1..=5 {
-        let plan = Plan::draw(seed);
+        let plan = Plan::draw(seed).without_computer();
         let first = run(&plan);
         let second = run(&plan);
         assert_eq!(

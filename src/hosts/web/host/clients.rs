@@ -18,8 +18,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{MessageEvent, MessagePort};
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_broker::{Conn, HoldClients, Input, SEND_BUFFER_BYTES};
-use tabmq_storage::bounded::set_unbounded;
+use tabmq_broker::{Conn, Input, SEND_BUFFER_BYTES};
 
 use super::BrokerHost;
 use super::store::Store;
@@ -34,7 +33,7 @@ const READ_REPORT_BYTES: usize = 64 * 1024;
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = holdClients))]
 pub fn hold_clients(host: &BrokerHost, except: Option<Vec<String>>, is_unbounded: bool) {
     if let Store::Memory(memory) = &host.inner.store {
-        set_unbounded(&mut memory.borrow_mut(), is_unbounded);
+        memory.borrow_mut().set_unbounded(is_unbounded);
     }
     host.inner
         .turn(|broker, now| broker.hold_clients(now, except));

@@ -3,7 +3,7 @@
 use js_sys::{Object, Reflect};
 use wasm_bindgen::JsValue;
 
-use tabmq_base::config::{BrokerConfig, Profile, use_kafka_3_defaults};
+use tabmq_base::config::{BrokerConfig, Profile};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::TEST_PROFILE_CONFIGS;
 
@@ -36,7 +36,7 @@ impl FromJs for BrokerConfig {
         broker.port = field(value, "port")?;
         broker.has_run = field(value, "hasRun").unwrap_or_default();
         if field(value, "hasKafka3Defaults").unwrap_or_default() {
-            use_kafka_3_defaults(&mut broker);
+            broker.use_kafka_3_defaults();
         }
         for (name, default) in TEST_PROFILE_CONFIGS
             .iter()

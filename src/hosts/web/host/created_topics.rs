@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use tabmq_base::types::TopicName;
-use tabmq_broker::{Broker, auto_creating};
+use tabmq_broker::Broker;
 
 use super::page::Page;
 
@@ -17,11 +17,11 @@ pub struct CreationReport {
 impl CreationReport {
     pub fn follow(&self, broker: &Broker, page: &Page) {
         let mut known = self.known.borrow_mut();
-        if auto_creating(broker).eq(known.iter()) {
+        if broker.auto_creating().eq(known.iter()) {
             return;
         }
 
-        *known = auto_creating(broker).cloned().collect();
+        *known = broker.auto_creating().cloned().collect();
         if !known.is_empty() {
             page.post_report("autoCreating", &*known);
         }

@@ -53,11 +53,8 @@ impl Inner {
         if !health.is_failing {
             // The host reports the failure, because the broker itself reports neither failed reads
             // nor failed checkpoints.
-            let event = ClusterEvent::StorageFailed {
-                reason: error.to_string(),
-            };
-            self.page
-                .push_event(clock::now(), event, Some(error.coded()));
+            let event = ClusterEvent::storage_failed(error.coded());
+            self.page.push_event(clock::now(), event);
             self.after(QUIET_MS, Inner::check_recovery);
         }
     }
@@ -111,10 +108,8 @@ impl Inner {
                     seconds = STALL_SECONDS,
                     call
                 );
-                let event = ClusterEvent::StorageFailed {
-                    reason: why.text.clone(),
-                };
-                self.page.push_event(clock::now(), event, Some(why));
+                let event = ClusterEvent::storage_failed(why);
+                self.page.push_event(clock::now(), event);
                 self.page.flush_events();
             }
             (None, true) => self.report_storage_recovered(),

@@ -236,8 +236,9 @@ impl Inner {
                 end,
                 bytes_cut,
                 reason,
+                coded: Box::new(why),
             };
-            self.page.push_event(clock::now(), event, Some(why));
+            self.page.push_event(clock::now(), event);
         };
 
         match &self.store {
@@ -265,14 +266,14 @@ impl Inner {
     fn report_space(&self) {
         let full = self.store.is_full();
         if !self.fenced.get() && self.io.reported_full.replace(full) != full {
+            let why = self.store.why_full().filter(|_| full);
             let event = if full {
-                ClusterEvent::StorageFull
+                let coded = why.as_deref().map(|why| Box::new(Coded::other(why)));
+                ClusterEvent::StorageFull { coded }
             } else {
                 ClusterEvent::StorageHasRoom
             };
-            let why = self.store.why_full().filter(|_| full);
-            self.page
-                .push_event(clock::now(), event, why.as_deref().map(Coded::other));
+            self.page.push_event(clock::now(), event);
             self.schedule_events();
             if let Some(why) = why {
                 self.broker.borrow_mut().set_storage_full_message(why);

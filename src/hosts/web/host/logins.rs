@@ -4,7 +4,6 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 use web_sys::MessagePort;
 
-use tabmq_broker::{HideTopics, OfferLogin};
 use tabmq_sasl::server::Nonce;
 use tabmq_sasl::users::ConfiguredUsers;
 use tabmq_sasl::{Mechanism, Secret};

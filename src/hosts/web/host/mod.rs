@@ -30,7 +30,7 @@ use web_sys::MessagePort;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant, Skewed};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::{Broker, Conn, Input, Output};
 use tabmq_effects::Lane;
@@ -131,7 +131,7 @@ impl BrokerHost {
             opened.meta.remove("clean-shutdown");
         }
 
-        let mut broker = tabmq_broker::start(
+        let mut broker = Broker::with_skew(
             broker_config,
             opened,
             clock::seed(),
@@ -141,7 +141,7 @@ impl BrokerHost {
         broker.watch_senders();
         broker.set_fault_rules(faults::RULES);
         if config::has_test_profile(&config) {
-            tabmq_broker::use_test_profile(&mut broker);
+            broker.use_test_profile();
         }
 
         let inner = Rc::new_cyclic(|this| Inner {
@@ -273,7 +273,7 @@ impl BrokerHost {
         conn
     }
 
-    /// Like `advertise` and `advertiseHosts`, which stand for listener 0.
+    /// Sets the brokers' addresses on a listener: lists of `[id, port]` and of `[id, host]`.
     #[wasm_bindgen(js_name = advertiseListener)]
     pub fn advertise_listener(
         &self,
@@ -285,19 +285,6 @@ impl BrokerHost {
             .broker
             .borrow_mut()
             .advertise(listener, by_broker(ports)?, by_broker(hosts)?);
-        Ok(())
-    }
-
-    /// Sets the TCP port of each broker: a list of `[id, port]`.
-    pub fn advertise(&self, ports: &JsValue) -> Result<(), JsValue> {
-        self.inner.handle_input(Input::Ports(by_broker(ports)?));
-        Ok(())
-    }
-
-    /// Sets the advertised host of each broker that has one: a list of `[id, host]`.
-    #[wasm_bindgen(js_name = advertiseHosts)]
-    pub fn advertise_hosts(&self, hosts: &JsValue) -> Result<(), JsValue> {
-        self.inner.handle_input(Input::Hosts(by_broker(hosts)?));
         Ok(())
     }
 
@@ -469,9 +456,8 @@ impl Inner {
                     self.is_active.set(true);
                     self.producer_hosts
                         .follow(&event, &self.broker.borrow(), &self.page);
-                    let coded = self.broker.borrow().code_of(&event);
                     has_urgent_event |= is_urgent(&event);
-                    self.page.push_event(now, event, coded);
+                    self.page.push_event(now, event);
                 }
                 Output::Wait(deadline) => {
                     self.timer.schedule(deadline);

@@ -6,7 +6,6 @@ use js_sys::{Array, Function, Object, Reflect};
 use serde::Serialize;
 use wasm_bindgen::JsValue;
 
-use tabmq_base::coded::Coded;
 use tabmq_base::event::{ClusterEvent, StateKey};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -52,8 +51,8 @@ impl Page {
     }
 
     /// Keeps an event until the next `flush_events`.
-    pub fn push_event(&self, now: Instant, event: ClusterEvent, coded: Option<Coded>) {
-        self.events.borrow_mut().push(now, event, coded);
+    pub fn push_event(&self, now: Instant, event: ClusterEvent) {
+        self.events.borrow_mut().push(now, event);
     }
 
     /// True once for the events that are kept: the caller must then schedule `flush_due_events`.
@@ -78,7 +77,7 @@ impl Page {
     pub fn flush_events(&self) {
         let events = self.events.borrow_mut().take();
         let list = Array::new();
-        for BufferedEvent { at, event, coded } in events {
+        for BufferedEvent { at, event } in events {
             // Cannot fail: an event has only numbers, strings and lists.
             if let Ok(value) = serde_wasm_bindgen::to_value(&event) {
                 let _ = Reflect::set(
@@ -88,13 +87,6 @@ impl Page {
                 );
                 if event.state_key().is_some() {
                     let _ = Reflect::set(&value, &name("frequent"), &JsValue::TRUE);
-                }
-                if let Some(coded) = coded {
-                    let _ = Reflect::set(
-                        &value,
-                        &"coded".into(),
-                        &crate::client::coded_object(&coded),
-                    );
                 }
                 list.push(&value);
             }
@@ -191,8 +183,6 @@ pub fn report_panics(post: Function) {
 struct BufferedEvent {
     at: Instant,
     event: ClusterEvent,
-    /// The code of its reason, if it has one.
-    coded: Option<Coded>,
 }
 
 /// Events to send to the page, in order. Of frequent events only the latest per key is kept.
@@ -207,7 +197,7 @@ struct EventBuffer {
 }
 
 impl EventBuffer {
-    fn push(&mut self, now: Instant, event: ClusterEvent, coded: Option<Coded>) {
+    fn push(&mut self, now: Instant, event: ClusterEvent) {
         let key = event.state_key();
         self.has_discrete |= key.is_none();
         if let Some(key) = key
@@ -216,11 +206,7 @@ impl EventBuffer {
         {
             *place = None;
         }
-        self.events.push(Some(BufferedEvent {
-            at: now,
-            event,
-            coded,
-        }));
+        self.events.push(Some(BufferedEvent { at: now, event }));
     }
 
     fn take(&mut self) -> impl Iterator<Item = BufferedEvent> + use<> {

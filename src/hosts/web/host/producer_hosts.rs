@@ -7,7 +7,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedSet;
-use tabmq_broker::{Broker, producer_host};
+use tabmq_broker::Broker;
 
 use super::BrokerHost;
 use super::page::Page;
@@ -17,7 +17,7 @@ use super::page::Page;
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = setEndedHosts))]
 pub fn set_ended_hosts(host: &BrokerHost, hosts: Vec<String>) {
     host.inner
-        .turn(|broker, now| tabmq_broker::set_ended_hosts(broker, now, hosts));
+        .turn(|broker, now| broker.set_ended_hosts(now, hosts));
 }
 
 /// Tells the page once of each tab or worker that has an open transaction.
@@ -35,7 +35,7 @@ impl HostReport {
             state: "Ongoing",
             ..
         } = event
-            && let Some(host) = producer_host(broker, id)
+            && let Some(host) = broker.producer_host(id)
             && self.reported.borrow_mut().insert(host.to_owned())
         {
             page.post_report("producerHost", &host);

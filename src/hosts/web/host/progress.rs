@@ -39,7 +39,7 @@ pub fn progress_of(
 
     host.inner.on_turn.take();
     host.inner
-        .turn(|broker, now| progress = Some(tabmq_broker::progress(broker, now, &probes)));
+        .turn(|broker, now| progress = Some(broker.progress(now, &probes)));
     host.inner.on_turn.set(on_turn);
 
     Ok(progress.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)

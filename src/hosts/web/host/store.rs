@@ -15,7 +15,7 @@ use tabmq_base::coded;
 use tabmq_base::coded::Coded;
 use tabmq_log::Opened;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
-use tabmq_storage::bounded::{BoundedMemory, set_unbounded};
+use tabmq_storage::bounded::BoundedMemory;
 use tabmq_storage::folder::Folder;
 use tabmq_storage::{Inventory, Storage, open_logs_with};
 
@@ -74,7 +74,7 @@ impl Store {
         } else {
             let memory = MEMORY.with(Rc::clone);
             memory.borrow_mut().bytes_max = number("memoryBytes").unwrap_or(MEMORY_BYTES) as u64;
-            set_unbounded(&mut memory.borrow_mut(), false);
+            memory.borrow_mut().set_unbounded(false);
             Store::Memory(memory)
         };
 

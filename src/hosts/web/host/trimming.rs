@@ -9,7 +9,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId};
-use tabmq_broker::{Broker, Trim, end_delays};
+use tabmq_broker::{Broker, Trim};
 
 use super::BrokerHost;
 use crate::args::field;
@@ -20,7 +20,7 @@ use crate::args::field;
 pub fn list_logs(host: &BrokerHost) -> Result<JsValue, JsValue> {
     let mut list = None;
     host.inner
-        .turn(|broker, now| list = Some(tabmq_broker::list_logs(broker, now)));
+        .turn(|broker, now| list = Some(broker.list_logs(now)));
     Ok(list.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)
 }
 
@@ -49,7 +49,7 @@ pub fn trim_logs(
         .push(Call { trims, done });
     host.inner.turn(|broker, now| {
         if is_reset {
-            end_delays(broker, now);
+            broker.end_delays(now);
         }
     });
     Ok(())
@@ -73,7 +73,7 @@ impl PendingTrims {
     /// input of the broker.
     pub fn advance(&self, broker: &mut Broker, now: Instant) {
         self.calls.borrow_mut().retain_mut(|call| {
-            tabmq_broker::trim_logs(broker, now, &mut call.trims);
+            broker.trim_logs(now, &mut call.trims);
             if call.trims.is_empty() {
                 // The result is ignored, because `done` only posts a message.
                 let _ = call.done.call0(&JsValue::NULL);

@@ -3,8 +3,6 @@
 //! transaction up, and the old one would block others until its timeout.
 
 use tabmq_base::time::Instant;
-use tabmq_coordinator::remove_member;
-use tabmq_coordinator::transaction::fence_producer;
 use tabmq_effects::Turn;
 use tabmq_protocol::{ErrorCode, Request, StrBytes};
 
@@ -93,18 +91,16 @@ impl Broker {
                 ClientIdentity::Member { group, id }
                     if injected.has_error(&MEMBER_IS_GONE, Some(group)) =>
                 {
-                    remove_member(
-                        &mut self.coordinators.groups,
-                        turn,
-                        group,
-                        id,
-                        "an injected fault",
-                    );
+                    self.coordinators
+                        .groups
+                        .remove_member(turn, group, id, "an injected fault");
                 }
                 ClientIdentity::Producer { transactional_id }
                     if injected.has_error(&PRODUCER_IS_FENCED, None) =>
                 {
-                    fence_producer(&mut self.coordinators.transactions, turn, transactional_id);
+                    self.coordinators
+                        .transactions
+                        .fence_producer(turn, transactional_id);
                 }
                 _ => {}
             }

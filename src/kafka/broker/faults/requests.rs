@@ -15,7 +15,6 @@ const ACL_TOPIC: i8 = 2;
 
 /// The filters that can match the requests of an API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FaultFilters {
     /// Its requests name groups.
     pub group: bool,

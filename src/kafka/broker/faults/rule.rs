@@ -35,7 +35,6 @@ impl FaultRules {
 
 /// A fault, and the filters that a request must match.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct FaultRule {
     /// The host's number for it.
     pub id: u32,
@@ -102,7 +101,6 @@ impl FaultRule {
 
 /// A request that matches a rule, with the first of its groups, topics and partitions that matches.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 #[allow(missing_docs)]
 pub struct FaultHit<'a> {
     pub client_id: &'a str,

@@ -16,14 +16,13 @@ use serde::Serialize;
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Instant, Skewed};
+use tabmq_base::time::Instant;
 use tabmq_base::types::{Offset, TopicId, TopicName, Uuid};
 use tabmq_controller::MetadataImage;
-use tabmq_coordinator::{GroupDates, GroupProgress, group_progress};
+use tabmq_coordinator::{GroupDates, GroupProgress};
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::Request;
-use tabmq_replica::Trimming;
-use tabmq_share::{ShareProgress, share_progress, unfinished_shares};
+use tabmq_share::ShareProgress;
 
 use super::{Broker, Input};
 use group_clients::{GroupClientReport, GroupClients};
@@ -79,7 +78,6 @@ impl ClientActivity {
 /// One broker's report.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Progress {
     id: i32,
     date: u64,
@@ -128,62 +126,61 @@ struct Log {
     unfinished_shares: Vec<String>,
 }
 
-/// Runs a turn of the broker, and reports its progress. A probe that needs storage has its result
-/// in a later call.
-pub fn progress(broker: &mut Broker, now: Instant, probes: &[Probe]) -> Progress {
-    broker.handle(now, Input::Tick);
+impl Broker {
+    /// Runs a turn of the broker, and reports its progress. A probe that needs storage has its
+    /// result in a later call.
+    pub fn progress(&mut self, now: Instant, probes: &[Probe]) -> Progress {
+        self.handle(now, Input::Tick);
 
-    let has_current_metadata =
-        broker.is_running() && broker.quorum.leader().is_some() && !broker.replicas.is_suspended();
-    let registrations = broker.image.brokers().map(|(_, it)| Registration {
-        epoch: it.epoch.0,
-        is_active: it.is_active(),
-    });
-    let topics = broker.image.topics().map(|(id, topic)| Topic {
-        name: topic.name.clone(),
-        id: id.0.to_string(),
-        leader_epochs: topic
-            .partitions
-            .values()
-            .map(|it| it.leader_epoch.0)
-            .collect(),
-    });
-    let mut progress = Progress {
-        id: broker.config.node_id.0,
-        date: broker.fx.skew().date(now).0,
-        reset_at: broker.activity.reset_at.0,
-        metadata_offset: has_current_metadata.then_some(broker.replayed.0),
-        registrations: registrations.collect(),
-        topics: topics.collect(),
-        logs: broker.led_logs(),
-        coordinated: Vec::new(),
-        groups: Vec::new(),
-        group_clients: broker.activity.group_clients.report(&broker.connections),
-        unknown_topics: broker.activity.unknown_topics.report(&broker.connections),
-        search_results: probes
-            .iter()
-            .map(|probe| broker.probe(now, *probe))
-            .collect(),
-    };
-
-    for partition in broker.coordinators.groups.led() {
-        let Some(groups) = group_progress(&mut broker.coordinators.groups, partition) else {
-            continue;
+        let has_current_metadata =
+            self.is_running() && self.quorum.leader().is_some() && !self.replicas.is_suspended();
+        let registrations = self.image.brokers().map(|(_, it)| Registration {
+            epoch: it.epoch.0,
+            is_active: it.is_active(),
+        });
+        let topics = self.image.topics().map(|(id, topic)| Topic {
+            name: topic.name.clone(),
+            id: id.0.to_string(),
+            leader_epochs: topic
+                .partitions
+                .values()
+                .map(|it| it.leader_epoch.0)
+                .collect(),
+        });
+        let mut progress = Progress {
+            id: self.config.node_id.0,
+            date: self.fx.skew().date(now).0,
+            reset_at: self.activity.reset_at.0,
+            metadata_offset: has_current_metadata.then_some(self.replayed.0),
+            registrations: registrations.collect(),
+            topics: topics.collect(),
+            logs: self.led_logs(),
+            coordinated: Vec::new(),
+            groups: Vec::new(),
+            group_clients: self.activity.group_clients.report(&self.connections),
+            unknown_topics: self.activity.unknown_topics.report(&self.connections),
+            search_results: probes.iter().map(|probe| self.probe(now, *probe)).collect(),
         };
-        progress.coordinated.push(partition.0);
-        for mut group in groups {
-            group.dates = broker
-                .activity
-                .group_dates
-                .get(&group.name)
-                .copied()
-                .unwrap_or_default();
-            progress.groups.push(group);
-        }
-    }
 
-    broker.settle(now);
-    progress
+        for partition in self.coordinators.groups.led() {
+            let Some(groups) = self.coordinators.groups.group_progress(partition) else {
+                continue;
+            };
+            progress.coordinated.push(partition.0);
+            for mut group in groups {
+                group.dates = self
+                    .activity
+                    .group_dates
+                    .get(&group.name)
+                    .copied()
+                    .unwrap_or_default();
+                progress.groups.push(group);
+            }
+        }
+
+        self.settle(now);
+        progress
+    }
 }
 
 /// Finds the topic that a request names. Newer versions of a request have its id instead of its
@@ -266,12 +263,12 @@ impl Broker {
                 }
             }
         }
-        for (id, share) in share_progress(&self.shares) {
+        for (id, share) in self.shares.share_progress() {
             if let Some(log) = logs.get_mut(&id) {
                 log.shares.push(share);
             }
         }
-        for (id, group, unfinished) in unfinished_shares(&self.shares) {
+        for (id, group, unfinished) in self.shares.unfinished_shares() {
             if let Some(log) = logs.get_mut(&id)
                 && log.epoch == unfinished.epoch.0
                 && log.start < unfinished.end

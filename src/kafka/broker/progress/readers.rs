@@ -7,7 +7,7 @@
 use serde::Serialize;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Instant, Skewed};
+use tabmq_base::time::Instant;
 use tabmq_base::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName, Uuid};
 use tabmq_controller::MetadataImage;
 use tabmq_effects::{Reply, ReplyToken};

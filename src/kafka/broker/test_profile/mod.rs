@@ -45,13 +45,12 @@ pub(super) struct TestProfile {
     heartbeats: Heartbeats,
 }
 
-/// Gives a broker the profile's behaviour. It is a free function so that the released `Broker` gets
-/// no new method.
-pub fn use_test_profile(broker: &mut Broker) {
-    broker.test_profile = Some(TestProfile::default());
-}
-
 impl Broker {
+    /// Gives a broker the profile's behaviour.
+    pub fn use_test_profile(&mut self) {
+        self.test_profile = Some(TestProfile::default());
+    }
+
     /// Sees each request of a client that no fault has refused.
     pub(super) fn adapt_to_test_profile(
         &mut self,

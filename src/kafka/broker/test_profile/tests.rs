@@ -21,8 +21,7 @@ use tabmq_protocol::{
     ApiKey, ErrorCode, Request, Response, StrBytes, decode_response, encode_request,
 };
 
-use super::use_test_profile;
-use crate::{Broker, Conn, HoldClients, Input, Output};
+use crate::{Broker, Conn, Input, Output};
 
 const GROUP: &str = "billing";
 const TOPIC: &str = "orders";
@@ -65,7 +64,7 @@ impl Rig {
         }
 
         let mut broker = Broker::new(config, Recovered::default(), 1, now);
-        use_test_profile(&mut broker);
+        broker.use_test_profile();
         let mut rig = Self {
             broker,
             now,

@@ -108,15 +108,6 @@ pub enum AdminCall {
         topics: Option<Vec<(String, Vec<i32>)>>,
     },
     /// Commit offsets for a group without members.
-    SetOffsets {
-        /// The group.
-        group: String,
-        /// The topic.
-        topic: String,
-        /// Partition and offset.
-        partitions: Vec<(i32, i64)>,
-    },
-    /// As `SetOffsets`, with the metadata of each commit.
     CommitOffsets {
         /// The group.
         group: String,

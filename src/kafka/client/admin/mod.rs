@@ -596,7 +596,6 @@ fn target(call: &AdminCall) -> Target {
             Some(partitions.iter().map(|(partition, _)| *partition).collect()),
         ),
         AdminCall::FetchOffsets { group, .. }
-        | AdminCall::SetOffsets { group, .. }
         | AdminCall::CommitOffsets { group, .. }
         | AdminCall::FetchShareOffsets(group)
         | AdminCall::SetShareOffsets { group, .. }

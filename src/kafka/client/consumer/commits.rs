@@ -142,7 +142,7 @@ pub(super) struct Commits {
     fetch_error: Option<ErrorCode>,
     commit: Option<Commit>,
     commit_at: Option<Instant>,
-    /// See `DeliveryControl::set_prompt_commits`.
+    /// See `Consumer::set_prompt_commits`.
     pub is_prompt: bool,
     /// The commits that the host has asked for, in order. The first one may be in flight.
     calls: VecDeque<Call>,

@@ -39,7 +39,6 @@ use notices::Notices;
 use start_positions::{LastCheck, StartPositions};
 
 pub use api::{ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, GroupProtocol};
-pub use control::DeliveryControl;
 pub use notices::ConsumerNotice;
 
 /// The consumer's replies and events that the host has not taken.

@@ -19,7 +19,6 @@ const ORDINARY_REPORT_DELAY: Duration = Duration::from_secs(10);
 /// Something that a consumer copes with, but that its user would want to know. A wait is reported
 /// once while it lasts.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ConsumerNotice {
     /// The position was not in the log, for example after retention.
     OffsetReset {
@@ -108,8 +107,9 @@ fn report_delay(notice: &ConsumerNotice) -> Duration {
 }
 
 impl Consumer {
-    /// The notices so far, and one for each wait that has lasted too long by now.
-    pub(super) fn due_notices(&mut self, now: Instant) -> Vec<ConsumerNotice> {
+    /// Takes what the host should log: the notices so far, and one for each wait that has lasted
+    /// too long. Call it at least once a second while the host waits.
+    pub fn take_notices(&mut self, now: Instant) -> Vec<ConsumerNotice> {
         let is_running = self.started
             && !self.crashed
             && !self.is_suspended

@@ -1,5 +1,4 @@
-//! The calls of a copier, and their results. `CopierCall` and `CopierReply` are public in earlier
-//! releases and can't get new variants, so `BatchCall` and `BatchReply` extend them.
+//! The calls of a copier, and their results.
 
 use std::ops::Range;
 
@@ -9,12 +8,43 @@ use tabmq_base::time::Duration;
 use tabmq_base::types::{Offset, ProducerEpoch, ProducerId, TopicName};
 use tabmq_files::copy::Committed;
 
-/// A call to a `BatchClient`.
+/// A call to a copier.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
-pub enum BatchCall {
-    /// One of the calls that export and import need.
-    Basic(CopierCall),
+pub enum CopierCall {
+    /// Read batches of a partition from an offset on, as many as one fetch brings.
+    Read {
+        /// The topic.
+        topic: TopicName,
+        /// The partition.
+        partition: i32,
+        /// The first offset wanted; `None` for the log start offset. The first batch may begin
+        /// below it.
+        from: Option<Offset>,
+        /// The most bytes to read, though at least one whole batch. `None` for an export's default.
+        bytes_max: Option<i32>,
+        /// How long the call may take; `None` for the copier's own limit.
+        patience: Option<Duration>,
+    },
+    /// Append whole batches in order, with acks=all. A partition takes one append at a time.
+    Append {
+        /// The topic.
+        topic: TopicName,
+        /// The partition.
+        partition: i32,
+        /// The batches, concatenated.
+        batches: Bytes,
+    },
+    /// End the transaction of the appends so far. Answered when the partition has the marker.
+    End {
+        /// The topic.
+        topic: TopicName,
+        /// The partition.
+        partition: i32,
+        /// True to commit, false to abort.
+        commit: bool,
+    },
+    /// Close the connections.
+    Close,
     /// Fetch committed records once. If the log start offset has passed the start of the range, the
     /// fetch begins there.
     ReadCommitted {
@@ -88,59 +118,6 @@ pub enum Writes {
     InOwnEpoch,
 }
 
-/// The result of a `BatchCall`.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum BatchReply {
-    /// The result of `Basic`. For `Poll` and `Commit`, it is `Done`.
-    Basic(CopierReply),
-    /// The result of `ReadCommitted`.
-    Committed(Committed),
-    /// The result of `ListOffset`.
-    Offset(Offset),
-    /// The result of `Init`, as the coordinator gave it.
-    Producer(ProducerId, ProducerEpoch),
-}
-
-/// A call to a copier.
-#[derive(Debug, Clone)]
-pub enum CopierCall {
-    /// Read batches of a partition from an offset on, as many as one fetch brings.
-    Read {
-        /// The topic.
-        topic: TopicName,
-        /// The partition.
-        partition: i32,
-        /// The first offset wanted; `None` for the log start offset. The first batch may begin
-        /// below it.
-        from: Option<Offset>,
-        /// The most bytes to read, though at least one whole batch. `None` for an export's default.
-        bytes_max: Option<i32>,
-        /// How long the call may take; `None` for the copier's own limit.
-        patience: Option<Duration>,
-    },
-    /// Append whole batches in order, with acks=all. A partition takes one append at a time.
-    Append {
-        /// The topic.
-        topic: TopicName,
-        /// The partition.
-        partition: i32,
-        /// The batches, concatenated.
-        batches: Bytes,
-    },
-    /// End the transaction of the appends so far. Answered when the partition has the marker.
-    End {
-        /// The topic.
-        topic: TopicName,
-        /// The partition.
-        partition: i32,
-        /// True to commit, false to abort.
-        commit: bool,
-    },
-    /// Close the connections.
-    Close,
-}
-
 /// The result of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CopierReply {
@@ -151,8 +128,14 @@ pub enum CopierReply {
         /// True when every batch got the base offset it had.
         offsets_kept: bool,
     },
-    /// Done.
+    /// The result of `End`, `Poll`, `Commit` and `Close`.
     Done,
+    /// The result of `ReadCommitted`.
+    Committed(Committed),
+    /// The result of `ListOffset`.
+    Offset(Offset),
+    /// The result of `Init`, as the coordinator gave it.
+    Producer(ProducerId, ProducerEpoch),
 }
 
 /// Batches as the leader stored them.

@@ -19,7 +19,7 @@ use bytes::Bytes;
 
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, Skew, earliest};
 use tabmq_base::types::{BrokerId, TopicName, TopicPartition, Uuid};
 use tabmq_protocol::messages::ProduceResponse;
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, Wire};
@@ -177,17 +177,17 @@ pub struct Net {
     results: VecDeque<(Tag, Result<Response, NetError>)>,
 }
 
-impl Skewed for Net {
-    fn skew(&self) -> Skew {
+impl Net {
+    /// The last skew that was set. At first both clocks are the same.
+    pub fn skew(&self) -> Skew {
         self.skew
     }
 
-    fn set_skew(&mut self, skew: Skew) {
+    /// Sets how dates differ from `now`. A host calls it before each input.
+    pub fn set_skew(&mut self, skew: Skew) {
         self.skew = skew;
     }
-}
 
-impl Net {
     /// A new client's network, which knows only the bootstrap servers.
     pub fn new(client_id: String, bootstrap: Vec<Address>, request_timeout: Duration) -> Self {
         Self::with_wire(client_id, bootstrap, request_timeout, Wire::ALL)

@@ -17,25 +17,10 @@ pub enum RecordOutcome {
     Unknown = 2,
 }
 
-/// The calls for a host that pools producers. Each takes effect in the next turn.
-pub trait SendControl {
+impl Producer {
     /// Call this right after the `take` of a send that the program made `waited` ago. That time
     /// counts toward its deadline. If the send fails, `take_outcomes` reports its records.
-    fn track(&mut self, call: CallId, waited: Duration);
-
-    /// Fails a send. Its records are not sent, unless they have been sent before.
-    fn cancel(&mut self, call: CallId);
-
-    /// While calls wait outside for room in the buffer, no batch lingers.
-    fn set_backlog(&mut self, has_backlog: bool);
-
-    /// The outcomes of the records of the tracked sends that have failed, in the order of the
-    /// replies.
-    fn take_outcomes(&mut self) -> Vec<(CallId, Vec<RecordOutcome>)>;
-}
-
-impl SendControl for Producer {
-    fn track(&mut self, id: CallId, waited: Duration) {
+    pub fn track(&mut self, id: CallId, waited: Duration) {
         if let Some(call) = self.sends.get_mut(&id) {
             call.is_tracked = true;
             call.called_at = call.called_at - waited;
@@ -43,7 +28,8 @@ impl SendControl for Producer {
         }
     }
 
-    fn cancel(&mut self, id: CallId) {
+    /// Fails a send. Its records are not sent, unless they have been sent before.
+    pub fn cancel(&mut self, id: CallId) {
         let Some(call) = self.sends.get_mut(&id) else {
             return;
         };
@@ -57,16 +43,17 @@ impl SendControl for Producer {
         self.finish_if_done(id);
     }
 
-    fn set_backlog(&mut self, has_backlog: bool) {
+    /// While calls wait outside for room in the buffer, no batch lingers.
+    pub fn set_backlog(&mut self, has_backlog: bool) {
         self.has_backlog = has_backlog;
     }
 
-    fn take_outcomes(&mut self) -> Vec<(CallId, Vec<RecordOutcome>)> {
+    /// The outcomes of the records of the tracked sends that have failed, in the order of the
+    /// replies.
+    pub fn take_outcomes(&mut self) -> Vec<(CallId, Vec<RecordOutcome>)> {
         std::mem::take(&mut self.outcomes)
     }
-}
 
-impl Producer {
     /// Prepares this producer for one more independent user. An idle producer forgets its metadata,
     /// so that the new user sees the topics as they are now.
     pub fn add_user(&mut self) {

@@ -28,7 +28,7 @@ use bytes::Bytes;
 use tabmq_base::coded;
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, Skew, earliest};
 use tabmq_base::types::{
     BrokerId, Compression, ProducerEpoch, ProducerId, TopicName, TopicPartition,
 };
@@ -45,7 +45,7 @@ use batch::Batch;
 use rerouting::Route;
 use transaction::Transactions;
 
-pub use control::{RecordOutcome, SendControl};
+pub use control::RecordOutcome;
 pub use transaction::{GroupOffsets, TransactionalOptions};
 
 /// A producer's settings.
@@ -298,7 +298,7 @@ pub struct Producer {
     has_cancelled: bool,
     /// True while calls wait in the host.
     has_backlog: bool,
-    /// See `SendControl::take_outcomes`.
+    /// See `Producer::take_outcomes`.
     outcomes: Vec<(CallId, Vec<RecordOutcome>)>,
     transactions: Option<Transactions>,
 }
@@ -307,6 +307,10 @@ impl Client for Producer {
     type Call = ProducerCall;
     type Reply = ProducerReply;
     type Event = ();
+
+    fn set_skew(&mut self, skew: Skew) {
+        self.net.set_skew(skew);
+    }
 
     fn take(&mut self, now: Instant, input: ClientInput<ProducerCall>) {
         self.now = now;
@@ -353,16 +357,6 @@ impl Client for Producer {
         self.out
             .pop(&mut self.net)
             .unwrap_or_else(|| ClientOutput::Wait(not_before(self.now, self.next_deadline())))
-    }
-}
-
-impl Skewed for Producer {
-    fn skew(&self) -> Skew {
-        self.net.skew()
-    }
-
-    fn set_skew(&mut self, skew: Skew) {
-        self.net.set_skew(skew);
     }
 }
 

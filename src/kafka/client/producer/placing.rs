@@ -9,7 +9,7 @@ use bytes::Bytes;
 use tabmq_base::coded;
 use tabmq_base::config::BATCH_BYTES_MAX;
 use tabmq_base::sorted::SortedSet;
-use tabmq_base::time::{Duration, Instant, Skewed};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{TopicName, TopicPartition};
 use tabmq_protocol::records::{BatchOptions, RecordHeader};
 use tabmq_protocol::{ApiKey, ErrorCode};

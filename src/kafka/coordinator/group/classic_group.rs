@@ -25,7 +25,7 @@ use tabmq_base::coded;
 use tabmq_base::coded::Coded;
 use tabmq_base::event::{ClusterEvent, GroupMember};
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Dated, Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::Generation;
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::ErrorCode;
@@ -464,13 +464,14 @@ impl ClassicGroup {
             is_static: member.instance.is_some(),
         });
         turn.fx
-            .event_because(reason, |reason| ClusterEvent::GroupState {
+            .event_because(reason, |reason, coded| ClusterEvent::GroupState {
                 group: self.id.clone(),
                 kind: "classic",
                 state,
                 generation: self.generation,
                 members: members.collect(),
                 reason,
+                coded,
             });
     }
 

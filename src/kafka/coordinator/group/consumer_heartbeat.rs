@@ -435,13 +435,14 @@ impl ConsumerGroup {
             is_static: member.instance.is_some(),
         });
         turn.fx
-            .event_because(reason, |reason| ClusterEvent::GroupState {
+            .event_because(reason, |reason, coded| ClusterEvent::GroupState {
                 group: name.to_owned(),
                 kind: self.kind().name(),
                 state,
                 generation: Generation(self.epoch().epoch),
                 members: members.collect(),
                 reason,
+                coded,
             });
     }
 }

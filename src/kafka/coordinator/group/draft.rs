@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Dated, Duration};
+use tabmq_base::time::Duration;
 use tabmq_base::types::{LogId, TopicId, TopicName};
 use tabmq_protocol::ErrorCode;
 

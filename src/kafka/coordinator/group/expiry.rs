@@ -5,7 +5,7 @@
 
 use tabmq_base::coded;
 use tabmq_base::sorted::SortedSet;
-use tabmq_base::time::{Dated, Duration};
+use tabmq_base::time::Duration;
 use tabmq_base::types::TopicName;
 
 use super::classic_group::{ClassicGroup, State};

@@ -12,7 +12,6 @@ use bytes::Bytes;
 
 use tabmq_base::coded;
 use tabmq_base::rng::Rng;
-use tabmq_base::time::Dated;
 use tabmq_base::types::Generation;
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::ErrorCode;

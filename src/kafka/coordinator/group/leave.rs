@@ -59,30 +59,26 @@ impl Shard {
     }
 }
 
-/// Removes a member of any kind of group, as if it had left. Does nothing unless this broker
-/// coordinates the group.
-pub fn remove_member(
-    groups: &mut GroupCoordinator,
-    turn: &mut Turn<'_>,
-    group: &str,
-    member: &str,
-    why: &str,
-) {
-    let Ok(partition) = groups.partition_of(group) else {
-        return;
-    };
+impl GroupCoordinator {
+    /// Removes a member of any kind of group, as if it had left. Does nothing unless this broker
+    /// coordinates the group.
+    pub fn remove_member(&mut self, turn: &mut Turn<'_>, group: &str, member: &str, why: &str) {
+        let Ok(partition) = self.partition_of(group) else {
+            return;
+        };
 
-    groups.on_shard(turn, partition, |shard, turn| {
-        match shard.groups.get_mut(group) {
-            Some(classic) => {
-                let identity = MemberIdentity::default()
-                    .with_member_id(wire(member))
-                    .with_reason(Some(wire(why)));
-                classic.leave(turn, &[identity]);
+        self.on_shard(turn, partition, |shard, turn| {
+            match shard.groups.get_mut(group) {
+                Some(classic) => {
+                    let identity = MemberIdentity::default()
+                        .with_member_id(wire(member))
+                        .with_reason(Some(wire(why)));
+                    classic.leave(turn, &[identity]);
+                }
+                None => shard.expel(turn, group, member, left(&[(member.to_owned(), why)])),
             }
-            None => shard.expel(turn, group, member, left(&[(member.to_owned(), why)])),
-        }
-    });
+        });
+    }
 }
 
 /// The reason for the rebalance after members have left. It names each member, with the reason that

@@ -9,7 +9,6 @@ use std::rc::Rc;
 
 use tabmq_base::coded::Coded;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::Dated;
 use tabmq_base::types::{Generation, LogId, TopicName};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::consumer_protocol::{

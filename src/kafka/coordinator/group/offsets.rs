@@ -23,7 +23,6 @@
 
 use crate::runtime::OpenTxn;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::Dated;
 use tabmq_base::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName};
 use tabmq_effects::{Call, ReplyToken, Turn};
 use tabmq_protocol::error::code_of;

@@ -15,7 +15,6 @@ use super::{GroupCoordinator, Shared};
 /// One group.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct GroupProgress {
     /// The group's id.
     pub name: String,
@@ -30,7 +29,6 @@ pub struct GroupProgress {
 /// What has happened to a group since it was last empty.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct GroupDates {
     /// When its first member came.
     pub first_join_at: u64,
@@ -76,32 +74,31 @@ struct Commit {
     at: i64,
 }
 
-/// The groups of a partition of `__consumer_offsets`. `None` unless this broker serves it.
-pub fn group_progress(
-    groups: &mut GroupCoordinator,
-    partition: PartitionIndex,
-) -> Option<Vec<GroupProgress>> {
-    groups.check_serves(partition).ok()?;
-    let shard = groups.shard(partition)?;
+impl GroupCoordinator {
+    /// The groups of a partition of `__consumer_offsets`. `None` unless this broker serves it.
+    pub fn group_progress(&mut self, partition: PartitionIndex) -> Option<Vec<GroupProgress>> {
+        self.check_serves(partition).ok()?;
+        let shard = self.shard(partition)?;
 
-    let mut all = Vec::from_iter(shard.groups.values().map(classic));
-    for (name, written) in shard.hard.groups() {
-        if let StoredGroup::Consumer(group) = written {
-            all.push(modern(name, group, &groups.shared));
+        let mut all = Vec::from_iter(shard.groups.values().map(classic));
+        for (name, written) in shard.hard.groups() {
+            if let StoredGroup::Consumer(group) = written {
+                all.push(modern(name, group, &self.shared));
+            }
         }
-    }
 
-    for member in all.iter_mut().flat_map(|group| &mut group.members) {
-        add_new_matches(member, &mut groups.shared);
-    }
+        for member in all.iter_mut().flat_map(|group| &mut group.members) {
+            add_new_matches(member, &mut self.shared);
+        }
 
-    // Offsets are read from the committed state, because a commit that is still being written may
-    // be undone.
-    groups.read(partition, |shard, shared| {
-        all.iter_mut()
-            .for_each(|group| add_commits(group, shard, shared))
-    });
-    Some(all)
+        // Offsets are read from the committed state, because a commit that is still being written
+        // may be undone.
+        self.read(partition, |shard, shared| {
+            all.iter_mut()
+                .for_each(|group| add_commits(group, shard, shared))
+        });
+        Some(all)
+    }
 }
 
 fn classic(group: &ClassicGroup) -> GroupProgress {

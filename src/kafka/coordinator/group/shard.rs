@@ -11,7 +11,7 @@ use bytes::Bytes;
 use tabmq_base::coded;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Dated, Duration};
+use tabmq_base::time::Duration;
 use tabmq_base::types::{Offset, PartitionIndex, ProducerId, TopicName};
 use tabmq_protocol::ErrorCode;
 

@@ -28,7 +28,7 @@ use bytes::Bytes;
 use dyn_clone::{DynClone, clone_trait_object};
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Dated, Duration, Instant, Skewed, Timers};
+use tabmq_base::time::{Duration, Instant, Timers};
 use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, ProducerId};
 use tabmq_effects::{Effects, ReplyToken, Turn};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
@@ -183,8 +183,9 @@ enum Due<T> {
     Write(u64),
 }
 
-impl<S: Shard> Dated for ShardTurn<'_, S> {
-    fn date(&self) -> Instant {
+impl<S: Shard> ShardTurn<'_, S> {
+    /// The current time by the wall clock.
+    pub fn date(&self) -> Instant {
         self.fx.skew().date(self.now)
     }
 }

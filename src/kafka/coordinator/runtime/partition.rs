@@ -19,7 +19,6 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 use tabmq_base::mutation::{Mutation, mutated};
-use tabmq_base::time::Dated;
 use tabmq_base::types::{LeaderEpoch, Offset, ProducerId};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::batch::batches;

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Dated, Duration};
+use tabmq_base::time::Duration;
 use tabmq_protocol::ErrorCode;
 
 use super::schema::ShareRecord;

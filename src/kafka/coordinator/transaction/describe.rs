@@ -2,7 +2,6 @@
 //! version 2 by a regular expression for the transactional id, KIP-1152).
 
 use tabmq_base::sorted::SortedSet;
-use tabmq_base::time::Dated;
 use tabmq_effects::Call;
 use tabmq_protocol::messages::describe_transactions_response::{TopicData, TransactionState};
 use tabmq_protocol::messages::{

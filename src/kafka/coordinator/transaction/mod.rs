@@ -38,7 +38,6 @@ use super::runtime::{self, partition_for};
 use requests::PartialResponse;
 use shard::Shard;
 
-pub use hosts::ProducerHosts;
 pub use state::{Status, Transaction};
 
 /// The time before a failed attempt is repeated.
@@ -204,14 +203,14 @@ impl TransactionCoordinator {
         let partition = partition_for(id, self.shared.partitions);
         self.check_serves(partition).map(|()| partition)
     }
-}
 
-/// True while the coordinator of a transactional id loads its partition, or waits for a producer
-/// id. It would answer InitProducerId with COORDINATOR_LOAD_IN_PROGRESS.
-pub fn is_getting_ready(coordinator: &TransactionCoordinator, id: &str) -> bool {
-    match coordinator.partition_of(id) {
-        Ok(_) => coordinator.wants_producer_id(),
-        Err(error) => error == ErrorCode::CoordinatorLoadInProgress,
+    /// True while the coordinator of a transactional id loads its partition, or waits for a
+    /// producer id. It would answer InitProducerId with COORDINATOR_LOAD_IN_PROGRESS.
+    pub fn is_getting_ready(&self, id: &str) -> bool {
+        match self.partition_of(id) {
+            Ok(_) => self.wants_producer_id(),
+            Err(error) => error == ErrorCode::CoordinatorLoadInProgress,
+        }
     }
 }
 
@@ -235,15 +234,13 @@ impl Shared {
     }
 }
 
-/// Aborts a producer's open transaction, as its timeout would. Does nothing unless this broker is
-/// its coordinator.
-pub fn fence_producer(
-    transactions: &mut TransactionCoordinator,
-    turn: &mut Turn<'_>,
-    transactional_id: &str,
-) {
-    let partition = partition_for(transactional_id, transactions.shared.partitions);
-    transactions.on_shard(turn, partition, |shard, turn| {
-        shard.fence(turn, transactional_id.to_owned())
-    });
+impl TransactionCoordinator {
+    /// Aborts a producer's open transaction, as its timeout would. Does nothing unless this broker
+    /// is its coordinator.
+    pub fn fence_producer(&mut self, turn: &mut Turn<'_>, transactional_id: &str) {
+        let partition = partition_for(transactional_id, self.shared.partitions);
+        self.on_shard(turn, partition, |shard, turn| {
+            shard.fence(turn, transactional_id.to_owned())
+        });
+    }
 }

@@ -10,7 +10,6 @@
 //! - Below version 2 (4 for InitProducerId), PRODUCER_FENCED is INVALID_PRODUCER_EPOCH (KIP-588).
 
 use tabmq_base::config::OFFSETS_TOPIC;
-use tabmq_base::time::Dated;
 use tabmq_base::types::{PartitionIndex, ProducerEpoch, ProducerId, TopicName, TopicPartition};
 use tabmq_effects::{Call, ReplyToken, Turn};
 use tabmq_protocol::messages::add_partitions_to_txn_request::{
@@ -81,15 +80,10 @@ impl TransactionCoordinator {
     }
 }
 
-impl Serve<InitProducerIdRequest, Call<'_>, ()> for TransactionCoordinator {
-    fn serve(&mut self, request: InitProducerIdRequest, call: Call<'_>) {
-        self.init(request, call, None);
-    }
-}
-
 impl TransactionCoordinator {
-    /// Serves InitProducerId. `host` replaces that of the id's last producer.
-    pub(super) fn init(
+    /// Serves InitProducerId. `host`, which the producer can't outlive, replaces that of the id's
+    /// last producer.
+    pub fn init_producer(
         &mut self,
         request: InitProducerIdRequest,
         mut call: Call<'_>,

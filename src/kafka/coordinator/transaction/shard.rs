@@ -7,7 +7,7 @@ use bytes::Bytes;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Dated, Duration, Instant, Skew, Skewed};
+use tabmq_base::time::{Duration, Instant, Skew};
 use tabmq_base::types::{ProducerEpoch, ProducerId};
 use tabmq_protocol::ErrorCode;
 

@@ -8,7 +8,6 @@ use tabmq_journal::{Value, streams};
 
 /// The kinds of definitions that hold messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum QueueKind {
     /// A queue, a destination of JMS or a durable subscription.
     Queue,
@@ -20,7 +19,6 @@ pub enum QueueKind {
 
 /// A durable queue.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Queue {
     /// Its id in the journal.
     pub id: u64,

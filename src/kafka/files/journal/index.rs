@@ -22,7 +22,6 @@ const PIECE: u64 = 1 << 63;
 /// How a copy differs from its source. Positions count as equal, because a migration translates
 /// them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Difference {
     /// The number of keys that the copy lacks, or has another value for.
     pub missing: usize,

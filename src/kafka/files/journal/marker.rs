@@ -17,7 +17,6 @@ const VERSION: u8 = 1;
 
 /// The record that keeps queue servers away from a journal while a migration writes it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Marker {
     /// A server that has written from this offset on was running when the migration began.
     pub checked_to: i64,

@@ -21,7 +21,6 @@ pub type Setting = Vec<Configs>;
 
 /// A CreateTopics request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Attempt {
     /// -1 for the cluster's default.
     pub replication_factor: i16,

@@ -4,7 +4,7 @@
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Dated, Duration, Instant, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId};
 use tabmq_effects::{Effects, PeerResult, RequestId, Turn};
 use tabmq_protocol::batch::batches;

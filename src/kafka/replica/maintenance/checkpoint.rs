@@ -127,7 +127,7 @@ impl Checkpoint {
 /// True if these offsets have an abort marker that may have left its producer's epoch unchanged.
 /// The checkpoint must cover such a marker at once. Otherwise its loss would look like a torn
 /// write, and the producer's next commit would apply to the aborted records. A new epoch reveals
-/// the loss by itself: see `StaleTransactions`.
+/// the loss by itself: see `ReplicaManager::abort_stale`.
 fn has_abort_within_epoch(log: &PartitionLog, offsets: Range<Offset>) -> bool {
     let first = log
         .segments()

@@ -1,7 +1,6 @@
 //! Chooses the next log to compact (Kafka's `LogCleanerManager`): one at a time, the dirtiest
 //! first. Each replica compacts its own log.
 
-use tabmq_base::time::Dated;
 use tabmq_base::types::LogId;
 use tabmq_effects::Turn;
 

@@ -31,12 +31,13 @@ pub(crate) fn storage_was_lost(spec: &PartitionSpec, turn: &mut Turn<'_>) {
             "its lost storage had the only replica, so the partition starts empty"
         );
         turn.fx
-            .event_because(why, |reason| ClusterEvent::LogRecovered {
+            .event_because(why, |reason, coded| ClusterEvent::LogRecovered {
                 topic,
                 partition,
                 end,
                 bytes_cut: 0,
                 reason,
+                coded,
             });
     }
 }

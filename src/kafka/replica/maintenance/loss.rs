@@ -11,11 +11,10 @@ use bytes::Bytes;
 
 use tabmq_base::coded;
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::time::Dated;
 use tabmq_base::types::{LogId, Offset, TopicPartition};
 use tabmq_effects::Turn;
+use tabmq_log::Damaged;
 use tabmq_log::io::Chunk;
-use tabmq_log::{Damaged, Losses};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::marker::TxnMarker;
 
@@ -60,12 +59,13 @@ impl Missing {
         );
         let TopicPartition { topic, partition } = tp.clone();
         turn.fx
-            .event_because(why, |reason| ClusterEvent::LogRecovered {
+            .event_because(why, |reason, coded| ClusterEvent::LogRecovered {
                 topic,
                 partition,
                 end: from,
                 bytes_cut: 0,
                 reason,
+                coded,
             });
     }
 }

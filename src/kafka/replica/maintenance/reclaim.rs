@@ -6,7 +6,7 @@
 //! is smaller than what it deletes, so each round makes room for a larger one.
 
 use bytes::Bytes;
-use tabmq_base::time::{Dated, Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{Offset, TopicPartition};
 use tabmq_effects::Turn;
 use tabmq_protocol::batch::batches;

@@ -5,7 +5,7 @@
 //! every live replica has passed the deleted records.
 
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::time::{Dated, Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, LogId, Offset};
 use tabmq_effects::{Call, ReplyToken, Turn};
 use tabmq_log::RetentionReason;

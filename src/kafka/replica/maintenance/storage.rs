@@ -3,11 +3,11 @@
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Dated, Duration};
+use tabmq_base::time::Duration;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_effects::Turn;
 use tabmq_log::io::{IoError, IoOp, IoResult};
-use tabmq_log::{IoOutcome, LogConfig, LogOpening, Losses, PartitionLog, RecoveryReport};
+use tabmq_log::{IoOutcome, LogConfig, LogOpening, PartitionLog, RecoveryReport};
 
 use super::loss::Missing;
 use crate::state::directory::is_internal;
@@ -130,12 +130,13 @@ impl StoredLogs {
         {
             let topic = spec.tp.topic.clone();
             let partition = spec.tp.partition;
-            let event = |reason| ClusterEvent::LogRecovered {
+            let event = |reason, coded| ClusterEvent::LogRecovered {
                 topic,
                 partition,
                 end,
                 bytes_cut,
                 reason,
+                coded,
             };
             turn.fx.event_because(reason.coded(), event);
         }
@@ -208,10 +209,7 @@ impl StoredLogs {
                 .ios
                 .submit_queued(turn, &mut stray.log, incarnation);
             if let IoOutcome::Failed { error, .. } = outcome {
-                turn.fx
-                    .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
-                        reason,
-                    });
+                turn.fx.event(ClusterEvent::storage_failed(error.coded()));
                 replicas
                     .periodic_tasks
                     .set(PeriodicTask::RetryStorage, turn.now + RETRY);
@@ -244,10 +242,7 @@ impl StoredLogs {
             // An exceeded quota needs no event here, because the storage reports once that it is
             // full.
             if !failed_before && error != IoError::QuotaExceeded {
-                turn.fx
-                    .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
-                        reason,
-                    });
+                turn.fx.event(ClusterEvent::storage_failed(error.coded()));
             }
             if replicas
                 .periodic_tasks
@@ -275,10 +270,7 @@ impl StoredLogs {
         let IoResult::Failed(error) = result else {
             return;
         };
-        turn.fx
-            .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
-                reason,
-            });
+        turn.fx.event(ClusterEvent::storage_failed(error.coded()));
         match replicas.partitions.get_mut(&log) {
             // A reassignment has brought the replica back meanwhile, so deleting the log again
             // would delete the new one. Nothing of the new one is in storage yet, because

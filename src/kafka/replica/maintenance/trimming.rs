@@ -1,7 +1,7 @@
 //! Deletes the beginning of logs for the host's `reset` and `advanceTime`. Unlike DeleteRecords, it
 //! names a topic by its id, works for compacted topics too, and is applied to every replica.
 
-use tabmq_base::time::{Dated, Duration};
+use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset};
 use tabmq_effects::Turn;
 
@@ -10,7 +10,6 @@ use crate::state::replicas::Replicas;
 
 /// Asks to delete a log's records below `offset`.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Trim {
     log: LogId,
     offset: Offset,
@@ -38,7 +37,6 @@ impl Trim {
 
 /// The state of a log that this broker leads, from which the host chooses a `Trim`.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct LedLog {
     /// The epoch in which this broker leads it.
     pub epoch: LeaderEpoch,

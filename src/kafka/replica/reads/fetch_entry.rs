@@ -7,7 +7,7 @@ use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, Uuid};
 use tabmq_effects::Turn;
 use tabmq_log::io::{Chunk, IoOp, IoResult};
-use tabmq_log::{AbortedTxn, Losses, ReadOutcome};
+use tabmq_log::{AbortedTxn, ReadOutcome};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::messages::fetch_response::{

@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_effects::Turn;
 use tabmq_log::io::{Chunk, IoOp, IoResult};
-use tabmq_log::{PartitionLog, ReadOutcome, stored_batches, without_superseded};
+use tabmq_log::{PartitionLog, ReadOutcome, stored_batches};
 use tabmq_protocol::batch::BatchHeader;
 
 use crate::state::replicas::{IoPurpose, Replicas};
@@ -113,7 +113,7 @@ impl ReadAhead {
             return;
         };
 
-        chunks = without_superseded(&partition.log, &chunks);
+        chunks = partition.log.without_superseded(&chunks);
         chunks.retain(|chunk| end_of(chunk) > next);
         if let Some(stream) = self.lender(log, from) {
             stream.next = next;

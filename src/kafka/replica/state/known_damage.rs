@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LeaderEpoch, Offset};
-use tabmq_log::{Losses, PartitionLog};
+use tabmq_log::PartitionLog;
 
 use super::kept::KeptBatches;
 

@@ -15,7 +15,7 @@ use tabmq_base::types::{
 };
 use tabmq_effects::Effects;
 use tabmq_log::io::Claim;
-use tabmq_log::{AppendError, AppendInfo, NewRecords, PartitionLog, keep_tombstones};
+use tabmq_log::{AppendError, AppendInfo, NewRecords, PartitionLog};
 use tabmq_protocol::ErrorCode;
 
 use super::cleaning::Cleaning;
@@ -241,7 +241,7 @@ impl Partition {
     /// Kafka allows that, but here one sleep outlasts the retention.
     pub(crate) fn keep_tombstones_for_absent_replicas(&mut self) {
         if self.isr.len() < self.replicas.len() {
-            keep_tombstones(&mut self.log);
+            self.log.keep_tombstones();
         }
     }
 

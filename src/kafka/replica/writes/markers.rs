@@ -1,7 +1,6 @@
 //! WriteTxnMarkers (key 27), versions 1-2: the transaction coordinator ends transactions in the
 //! partitions led here (KIP-98).
 
-use tabmq_base::time::Dated;
 use tabmq_base::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
 use tabmq_effects::{Call, ReplyToken, Turn};
 use tabmq_log::NewRecords;
@@ -138,7 +137,7 @@ impl Markers {
     }
 }
 
-/// See `StaleTransactions`. `None` if there is none.
+/// See `ReplicaManager::abort_stale`. `None` if there is none.
 pub(crate) fn abort_stale(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,

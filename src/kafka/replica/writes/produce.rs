@@ -21,7 +21,7 @@
 use bytes::Bytes;
 
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::time::{Dated, Duration};
+use tabmq_base::time::Duration;
 use tabmq_base::types::{LeaderEpoch, LogId, Offset, TopicPartition};
 use tabmq_effects::{Reply, ReplyToken, Turn};
 use tabmq_log::{AppendError, AppendInfo, NewRecords};

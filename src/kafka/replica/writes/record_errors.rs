@@ -2,9 +2,8 @@
 //! timestamp must be neither too old nor too far ahead. The response names the records that fail
 //! (KIP-467), so that a client can tell them from the others.
 
-use tabmq_base::time::Dated;
 use tabmq_base::types::Offset;
-use tabmq_effects::{Turn, latest_date};
+use tabmq_effects::Turn;
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::records::{CheckedRecords, Record, decode_records};
 
@@ -79,7 +78,7 @@ pub(crate) fn check(
             turn.date()
                 .as_timestamp()
                 .saturating_sub(config.timestamp_before_max_ms),
-            latest_date(turn)
+            turn.latest_date()
                 .as_timestamp()
                 .saturating_add(config.timestamp_after_max_ms),
         ),

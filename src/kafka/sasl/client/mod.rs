@@ -89,7 +89,6 @@ pub enum Event {
 
 /// Why a login has failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Refusal {
     /// The reason, for people to read. It may quote the broker, but has no control characters.
     pub reason: String,
@@ -100,7 +99,6 @@ pub struct Refusal {
 /// The bytes of the login itself. A host that does flow control must not count them as the
 /// client's.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct OwnBytes {
     /// The bytes of the login's requests.
     pub sent: usize,

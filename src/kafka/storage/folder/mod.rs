@@ -64,16 +64,6 @@ pub struct Folder {
     is_repaired: bool,
 }
 
-/// A part of a log that its data file lacked when the folder was opened.
-pub struct Cut {
-    /// The file.
-    pub file: FileId,
-    /// The first offset that is lost.
-    pub near: Offset,
-    /// The bytes that are missing.
-    pub bytes: u64,
-}
-
 /// The state of a file that holds chunks of one log.
 struct DataFile {
     log: LogId,

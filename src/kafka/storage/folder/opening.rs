@@ -15,7 +15,7 @@ use bytes::Bytes;
 
 use super::extent::{self, Extent, HEAD_BYTES, LABEL_BYTES};
 use super::index::Index;
-use super::{Cut, DataFile, EXTENT_BYTES_MAX, FileId, Files, Folder, reserve};
+use super::{DataFile, EXTENT_BYTES_MAX, FileId, Files, Folder, reserve};
 use crate::change::{ALL, Change, NONE};
 use crate::space::Space;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -41,7 +41,6 @@ struct Unlisted {
 #[derive(Default)]
 pub(super) struct Findings {
     sizes: SortedMap<FileId, u64>,
-    cuts: Vec<Cut>,
     /// The offsets that were lost with missing and short files. At a log's end, a range reaches to
     /// the base of the last chunk.
     missing: Vec<(LogId, Range<Offset>)>,
@@ -179,11 +178,6 @@ impl Folder {
         }
     }
 
-    /// Takes the list of what the data files lacked when the folder was opened.
-    pub fn take_cuts(&mut self) -> Vec<Cut> {
-        std::mem::take(&mut self.findings.cuts)
-    }
-
     /// The files that were set aside, with their sizes, unless `tell_logs` has found their log.
     pub fn take_set_aside(&mut self) -> Vec<(FileId, u64)> {
         let unlisted = self
@@ -272,12 +266,6 @@ impl Folder {
             .map_or(after_extent, |next| next.max(after_extent));
 
         self.findings.missing.push((log, from..to));
-        let bytes = (extent.end - size.max(extent.start)).into();
-        self.findings.cuts.push(Cut {
-            file: extent.file,
-            near: from,
-            bytes,
-        });
         Ok(())
     }
 

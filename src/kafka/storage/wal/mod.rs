@@ -272,7 +272,6 @@ impl WriteAheadLog {
     }
 
     /// True until a flush has deleted the entries that could not be read.
-    #[doc(hidden)]
     pub fn has_damaged(&self) -> bool {
         self.state.borrow().has_damaged
     }

@@ -1,7 +1,6 @@
 //! A client's messages, its requests to the coordinator, and its outcomes.
 
 use bytes::Bytes;
-use tabmq_base::time::Dated;
 use tabmq_jms::limits::PROPERTY_BYTES_MAX;
 use tabmq_jms::{Address, Client, Context, Error, Sending, Verdict};
 

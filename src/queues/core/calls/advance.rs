@@ -1,7 +1,7 @@
 //! Lets a test advance the queues' clock. That affects only what messages and queues wait for:
 //! clients keep their own clock and timeouts.
 
-use tabmq_base::time::{Duration, Skewed};
+use tabmq_base::time::Duration;
 
 use crate::Queues;
 use crate::entry::NEVER;

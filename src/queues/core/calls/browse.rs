@@ -1,7 +1,5 @@
 //! Looking at a queue's ready messages without delivering them.
 
-use tabmq_base::time::Dated;
-
 use super::checks::unsupported;
 use super::dispatch::outgoing;
 use crate::entry::QueueId;

@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use tabmq_base::time::Dated;
-
 use super::checks::detach;
 use crate::mutation::{Mutation, mutated};
 use crate::session::{Connection, PendingOutput, Session};

@@ -1,22 +1,24 @@
 //! The queues' clock and timers.
 
-use tabmq_base::time::{Dated, Duration, Instant, Skew, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, Skew, earliest};
 
 use crate::entry::NEVER;
 use crate::shovel::ShovelId;
 use crate::state::Timer;
 use crate::{ErrorKind, Queues, SessionId};
 
-impl Skewed for Queues {
+impl Queues {
     #[expect(
         clippy::misnamed_getters,
         reason = "hosts and protocols go by the clients' clock"
     )]
-    fn skew(&self) -> Skew {
+    /// The last skew that was set. At first both clocks are the same.
+    pub fn skew(&self) -> Skew {
         self.clients_skew
     }
 
-    fn set_skew(&mut self, skew: Skew) {
+    /// Sets how dates differ from `now`. A host calls it before each input.
+    pub fn set_skew(&mut self, skew: Skew) {
         let own = Skew::between(self.now, skew.date(self.now) + self.ahead);
         self.clients_skew = skew;
         if std::mem::replace(&mut self.skew, own) != own {
@@ -30,15 +32,12 @@ impl Skewed for Queues {
                 .for_each(|recording| recording.set_time(self.now, skew));
         }
     }
-}
 
-impl Dated for Queues {
-    fn date(&self) -> Instant {
+    /// The current time by the wall clock.
+    pub fn date(&self) -> Instant {
         self.clients_skew.date(self.now)
     }
-}
 
-impl Queues {
     /// Sets the time, and handles the timers that are due. That is cheap if none is, so the server
     /// calls it before each input.
     pub fn tick(&mut self, now: Instant) {

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Dated, Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_queues::jms::{Address, AddressKind, Release, SubscriberSpec, fields};
 use tabmq_queues::{ConsumerId, Delivery, DeliveryId, Queues, SessionId, Value};
 

@@ -5,7 +5,6 @@ use std::collections::VecDeque;
 use std::fmt::Write;
 
 use serde_json::{Value as Json, json};
-use tabmq_base::time::Dated;
 use tabmq_queues::jms::{Address, AddressKind, fields};
 use tabmq_queues::settings::expiration;
 use tabmq_queues::traffic::Party;

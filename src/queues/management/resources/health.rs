@@ -3,8 +3,6 @@
 
 use serde_json::{Value as Json, json};
 
-use tabmq_base::time::Dated;
-
 use crate::request::call::Call;
 use crate::request::json::merged;
 use crate::request::login::allowed;

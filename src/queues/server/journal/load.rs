@@ -7,7 +7,7 @@
 //! was removed.
 
 use bytes::Bytes;
-use tabmq_base::time::{Duration, Instant, Skew, Skewed};
+use tabmq_base::time::{Duration, Instant, Skew};
 use tabmq_client::net::{Net, Tag};
 use tabmq_client::{EARLIEST, LATEST};
 use tabmq_protocol::ApiKey;

@@ -32,7 +32,7 @@ mod writer;
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use tabmq_base::time::{Duration, Instant, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::net::{Net, Tag};
 use tabmq_protocol::{ApiKey, ErrorCode};
 use tabmq_queues::mutation::{Mutation, mutated};

@@ -5,7 +5,7 @@
 //! and no broker fences it. That is as safe as a trim: its messages were acknowledged or dropped.
 //! It counts as stored once `tail` has shown that it lies before any successor's fence.
 
-use tabmq_base::time::{Duration, Instant, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::net::{Net, Tag};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_queues::Queues;

@@ -9,7 +9,7 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use tabmq_base::time::{Dated, Duration, Instant, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::NetError;
 use tabmq_client::net::{Backoff, BackoffPolicy, Net, Tag};
 use tabmq_protocol::ErrorCode;

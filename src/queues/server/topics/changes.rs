@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
+use tabmq_base::time::{Duration, Instant, Skew, earliest};
 use tabmq_base::types::Compression;
 use tabmq_client::net::{Net, Tag};
 use tabmq_client::{

@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use tabmq_base::sorted::SortedSet;
-use tabmq_base::time::Dated;
 use tabmq_jms::{BodyKind, Client, Context, Dispatch, Error, JmsMessage};
 use tabmq_queues::Value;
 use tabmq_queues::jms::fields;

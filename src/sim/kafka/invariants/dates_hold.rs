@@ -9,7 +9,6 @@ use tabmq_client::{ClientError, FailureKind};
 use tabmq_protocol::ErrorCode;
 
 use super::super::records::RecordName;
-use super::super::world::HasWallClock;
 use super::{Checked, Checker, Violation, World};
 
 /// The shortest retention in a run. A simulated sleep of the computer lasts longer.

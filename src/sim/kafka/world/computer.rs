@@ -1,7 +1,7 @@
 //! Applies the faults of `crate::computer` to a world: the date jumps, and storage does not answer.
 
 use tabmq_base::rng::Rng;
-use tabmq_base::time::{Duration, Instant, Skewed};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
 
 use super::World;
@@ -9,20 +9,14 @@ use crate::event::Stream;
 use crate::host_bug::HostBug;
 use crate::wall_clock::{WallClock, shifted};
 
-/// A world's wall clock.
-pub trait HasWallClock {
+impl World {
     /// The clock, with its jumps so far.
-    fn wall_clock(&self) -> &WallClock;
-    /// Moves the date. As in a real host, no process is woken.
-    fn jump_date(&mut self, by_ms: i64);
-}
-
-impl HasWallClock for World {
-    fn wall_clock(&self) -> &WallClock {
+    pub fn wall_clock(&self) -> &WallClock {
         &self.wall_clock
     }
 
-    fn jump_date(&mut self, by_ms: i64) {
+    /// Moves the date. As in a real host, no process is woken.
+    pub fn jump_date(&mut self, by_ms: i64) {
         self.wall_clock.jump(self.now, by_ms);
         for node in self.nodes.values_mut() {
             if HostBug::TimeoutsFollowDate.is_on() && by_ms > 0 {
@@ -34,9 +28,7 @@ impl HasWallClock for World {
                 .for_each(|broker| broker.set_skew(skew));
         }
     }
-}
 
-impl World {
     /// The date for a broker, whose own clock a fault may have stopped or moved.
     pub(crate) fn date_of(&self, id: BrokerId) -> Option<Instant> {
         let clock = &self.nodes.get(&id)?.clock;

@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
-use tabmq_base::coded::Coded;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::rng::Rng;
@@ -25,8 +24,6 @@ use super::queue::Queue;
 use super::storage::FaultyStorage;
 use super::tap::{ClientConn, InFlightId, Tap, TapEvent, Wire};
 use super::wall_clock::WallClock;
-
-pub use computer::HasWallClock;
 
 /// The address of all clients.
 const CLIENT_HOST: &str = "/127.0.0.1";
@@ -115,8 +112,6 @@ pub struct World {
     next_connection: u64,
     inbox: VecDeque<ToClient>,
     events: Vec<(Instant, BrokerId, ClusterEvent)>,
-    /// The coded reasons of tapped events, by their text.
-    codes: BTreeMap<String, Coded>,
     keeps_frequent: bool,
     /// Brokers whose state may have changed since `next_touched` returned them.
     touched: Vec<BrokerId>,
@@ -151,7 +146,6 @@ impl World {
             next_connection: 0,
             inbox: VecDeque::new(),
             events: Vec::new(),
-            codes: BTreeMap::new(),
             keeps_frequent: true,
             touched: Vec::new(),
             resuming: VecDeque::new(),
@@ -181,7 +175,6 @@ impl World {
     }
 
     /// A running broker, so that the caller can set it up as a real host would.
-    #[doc(hidden)]
     pub fn broker_mut(&mut self, id: BrokerId) -> Option<&mut Broker> {
         self.nodes.get_mut(&id)?.broker.as_mut()
     }
@@ -226,11 +219,6 @@ impl World {
     /// All events of brokers so far.
     pub fn events(&self) -> &[(Instant, BrokerId, ClusterEvent)] {
         &self.events
-    }
-
-    /// The reason of a tapped event as a code with values.
-    pub fn code_of(&self, event: &ClusterEvent) -> Option<&Coded> {
-        self.codes.get(event.coded_reason()?)
     }
 
     /// Leaves frequent events out of `events` from now on. They would take most of a long run's
@@ -1005,12 +993,6 @@ impl World {
     fn emit(&mut self, id: BrokerId, event: ClusterEvent) {
         // The invariants of share groups read these events, so they are kept although frequent.
         let is_checked = matches!(event, ClusterEvent::SharedRecords { .. });
-        if self.tap.0.is_some()
-            && let Some(coded) = self.broker(id).and_then(|broker| broker.code_of(&event))
-        {
-            self.codes.insert(coded.text.clone(), coded);
-        }
-
         if let Some(reports) = &mut self.tap.0 {
             reports.push(TapEvent::Event(id, event));
         } else if self.keeps_frequent || is_checked || event.state_key().is_none() {

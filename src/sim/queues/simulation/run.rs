@@ -10,7 +10,7 @@ use tabmq_base::types::{BrokerId, LogId, Offset, TopicPartition};
 use tabmq_client::{Admin, AdminCall, CallId, ClientInput, NewTopic};
 use tabmq_queue_server::JOURNAL_TOPIC;
 use tabmq_sim::invariants::{Checked, Checker, Violation, metadata_caught_up};
-use tabmq_sim::{Affected, HasWallClock, Schedule, WithComputer, World};
+use tabmq_sim::{Affected, Schedule, World};
 
 use super::intruder::Intruder;
 use super::invariants::{journal_matches_memory, length_limit, progress};
@@ -136,7 +136,7 @@ impl<'a> Run<'a> {
             jms: jms::Workload::new(plan),
             amqp1: amqp1::Workload::new(plan),
             servers: Servers::default(),
-            schedule: Schedule::new(Vec::new(), world.now()),
+            schedule: Schedule::new(Vec::new(), Vec::new()),
             kafka_checker: Checker::default(),
             world,
             digest: 0,
@@ -214,7 +214,7 @@ impl<'a> Run<'a> {
                 .iter()
                 .flat_map(|fault| fault.of_brokers(leader, &self.world.ids())),
         );
-        self.schedule = Schedule::new(faults, begin).with_computer(&self.plan.computer);
+        self.schedule = Schedule::new(faults, self.plan.computer.clone());
         self.workload.checker.ledger.long_delay_ms = self.plan.long_delay_ms();
         self.schedule.start(begin);
         self.servers.schedule(begin, &self.plan.faults);

@@ -74,14 +74,6 @@ pub(super) fn delete_share_offsets(group: &str, topics: &[String]) -> Request {
         .into()
 }
 
-pub(super) fn set_offsets(group: &str, topic: &str, partitions: &[(i32, i64)]) -> Request {
-    let partitions: Vec<_> = partitions
-        .iter()
-        .map(|&(partition, offset)| (partition, offset, None))
-        .collect();
-    commit_offsets(group, topic, &partitions)
-}
-
 pub(super) fn commit_offsets(
     group: &str,
     topic: &str,

@@ -20,7 +20,7 @@ const PATIENCE_MS: i32 = 10_000;
 pub(super) fn version_max(call: &AdminCall) -> i16 {
     match call {
         AdminCall::FetchOffsets { .. } => 7,
-        AdminCall::SetOffsets { .. } | AdminCall::CommitOffsets { .. } => 9,
+        AdminCall::CommitOffsets { .. } => 9,
         AdminCall::FetchTopicMetadata(_) => 12,
         _ => i16::MAX,
     }
@@ -102,11 +102,6 @@ pub(super) fn request(call: &AdminCall, partitions: Option<&[i32]>) -> Request {
         AdminCall::DeleteShareOffsets { group, topics } => {
             groups::delete_share_offsets(group, topics)
         }
-        AdminCall::SetOffsets {
-            group,
-            topic,
-            partitions,
-        } => groups::set_offsets(group, topic, partitions),
         AdminCall::CommitOffsets {
             group,
             topic,

@@ -14,7 +14,7 @@ use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProdu
 use tabmq_protocol::messages::{ProduceRequest, ProduceResponse};
 use tabmq_protocol::{ErrorCode, Response};
 
-use super::{BatchClient, Progress, Task, Work};
+use super::{Copier, Progress, Task, Work};
 use crate::net::{Lane, Tag};
 use crate::{ClientError, FailureKind, NetError, wire_topic};
 
@@ -48,7 +48,7 @@ pub(super) struct Sent {
     acked: bool,
 }
 
-impl BatchClient {
+impl Copier {
     /// Sends the next batches, as many as may be in flight.
     pub(super) fn send_batches(&mut self, now: Instant, leader: BrokerId, task: &mut Task) {
         if self.identity.producer().is_none() {

@@ -27,7 +27,7 @@ use super::super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError,
     OutputQueue, not_before,
 };
-use super::calls::{BatchCall, BatchReply, Bound, CopierCall, CopierReply};
+use super::calls::{Bound, CopierCall, CopierReply};
 use super::identity::Identity;
 use super::polls::Polls;
 use append::Append;
@@ -38,17 +38,17 @@ const FETCH_BYTES: i32 = 1024 * 1024;
 const EMPTY_READ_PAUSE: Duration = Duration::from_millis(5);
 /// A broker may learn of a new topic late. A topic that is unknown for longer has been deleted.
 const UNKNOWN_TOPIC_WAIT: Duration = Duration::from_secs(10);
-const DONE: BatchReply = BatchReply::Basic(CopierReply::Done);
+const DONE: CopierReply = CopierReply::Done;
 
 /// Reads and appends whole record batches, and retries each call until it stops making progress.
 #[derive(Debug)]
-pub struct BatchClient {
+pub struct Copier {
     now: Instant,
     /// A call fails when it makes no progress for this long.
     patience: Duration,
     request_timeout: Duration,
     net: Net,
-    out: OutputQueue<BatchReply, ()>,
+    out: OutputQueue<CopierReply, ()>,
     tasks: SortedMap<CallId, Task>,
     identity: Identity,
     polls: Polls,
@@ -86,12 +86,12 @@ enum Work {
     End,
 }
 
-impl Client for BatchClient {
-    type Call = BatchCall;
-    type Reply = BatchReply;
+impl Client for Copier {
+    type Call = CopierCall;
+    type Reply = CopierReply;
     type Event = ();
 
-    fn take(&mut self, now: Instant, input: ClientInput<BatchCall>) {
+    fn take(&mut self, now: Instant, input: ClientInput<CopierCall>) {
         self.now = now;
         if let Some((id, call)) = self.net.take(now, input) {
             self.call(now, id, call);
@@ -131,14 +131,14 @@ impl Client for BatchClient {
         }
     }
 
-    fn poll_output(&mut self) -> ClientOutput<BatchReply, ()> {
+    fn poll_output(&mut self) -> ClientOutput<CopierReply, ()> {
         self.out
             .pop(&mut self.net)
             .unwrap_or_else(|| ClientOutput::Wait(not_before(self.now, self.next_deadline())))
     }
 }
 
-impl BatchClient {
+impl Copier {
     /// A copier whose calls fail when they make no progress for `patience`.
     pub fn new(
         options: ClientOptions,
@@ -165,8 +165,8 @@ impl BatchClient {
         }
     }
 
-    fn call(&mut self, now: Instant, id: CallId, call: BatchCall) {
-        if self.closed && !matches!(call, BatchCall::Basic(CopierCall::Close)) {
+    fn call(&mut self, now: Instant, id: CallId, call: CopierCall) {
+        if self.closed && !matches!(call, CopierCall::Close) {
             return self.out.reply(
                 id,
                 Err(ClientError::of(
@@ -177,15 +177,22 @@ impl BatchClient {
         }
 
         let mut time_limit = self.patience;
-        let expects_topic = !matches!(call, BatchCall::Basic(_)) || self.identity.numbers_by_offset;
+        let expects_topic = matches!(
+            call,
+            CopierCall::ReadCommitted { .. }
+                | CopierCall::ListOffset { .. }
+                | CopierCall::Poll { .. }
+                | CopierCall::Init(_)
+                | CopierCall::Commit { .. }
+        ) || self.identity.numbers_by_offset;
         let (topic, partition, work) = match call {
-            BatchCall::Basic(CopierCall::Read {
+            CopierCall::Read {
                 topic,
                 partition,
                 from,
                 bytes_max,
                 patience,
-            }) => {
+            } => {
                 let bytes_max = bytes_max.map_or(FETCH_BYTES, |bytes| bytes.clamp(1, FETCH_BYTES));
                 time_limit = patience.unwrap_or(time_limit);
                 let read = Read {
@@ -197,7 +204,7 @@ impl BatchClient {
                 };
                 (topic, partition, Work::Read(read))
             }
-            BatchCall::ReadCommitted {
+            CopierCall::ReadCommitted {
                 topic,
                 partition,
                 offsets,
@@ -213,16 +220,16 @@ impl BatchClient {
                 };
                 (topic, partition, Work::Read(read))
             }
-            BatchCall::ListOffset {
+            CopierCall::ListOffset {
                 topic,
                 partition,
                 bound,
             } => (topic, partition, Work::ListOffset { bound, asked: None }),
-            BatchCall::Basic(CopierCall::Append {
+            CopierCall::Append {
                 topic,
                 partition,
                 batches,
-            }) => {
+            } => {
                 let append = Append {
                     batches,
                     taken: 0,
@@ -233,15 +240,15 @@ impl BatchClient {
                 };
                 (topic, partition, Work::Append(append))
             }
-            BatchCall::Basic(CopierCall::End {
+            CopierCall::End {
                 topic,
                 partition,
                 commit,
-            }) => {
+            } => {
                 self.identity.end(commit);
                 (topic, partition, Work::End)
             }
-            BatchCall::Commit {
+            CopierCall::Commit {
                 group,
                 topic,
                 offsets,
@@ -249,11 +256,11 @@ impl BatchClient {
                 self.identity.commit_with(group, &topic, &offsets);
                 (topic, 0, Work::End)
             }
-            BatchCall::Init(writes) => {
+            CopierCall::Init(writes) => {
                 self.identity.set_writes(writes);
                 (TopicName::from(""), 0, Work::Init)
             }
-            BatchCall::Poll { topic, offsets } => {
+            CopierCall::Poll { topic, offsets } => {
                 return self.polls.begin(
                     now,
                     &mut self.net,
@@ -262,7 +269,7 @@ impl BatchClient {
                     self.request_timeout,
                 );
             }
-            BatchCall::Basic(CopierCall::Close) => return self.close(id),
+            CopierCall::Close => return self.close(id),
         };
 
         if !matches!(work, Work::Init) {
@@ -326,7 +333,7 @@ impl BatchClient {
     }
 
     /// Sends the task's next requests. Returns the reply when the task is finished.
-    fn proceed(&mut self, now: Instant, task: &mut Task) -> Option<BatchReply> {
+    fn proceed(&mut self, now: Instant, task: &mut Task) -> Option<CopierReply> {
         if matches!(&task.work, Work::Append(append) if !append.batches.is_empty()) {
             self.identity.writes_to(&task.topic, task.partition);
         }
@@ -337,9 +344,9 @@ impl BatchClient {
                 if (append.sent.is_empty() && append.taken == append.batches.len())
                     || (self.identity.numbers_by_offset && !append.offsets_kept) =>
             {
-                return Some(BatchReply::Basic(CopierReply::Appended {
+                return Some(CopierReply::Appended {
                     offsets_kept: append.offsets_kept,
-                }));
+                });
             }
             _ if self.identity.producer().is_none() => {
                 self.identity.act(now, &mut self.net);
@@ -350,7 +357,7 @@ impl BatchClient {
                 return self
                     .identity
                     .producer()
-                    .map(|(id, epoch)| BatchReply::Producer(id, epoch));
+                    .map(|(id, epoch)| CopierReply::Producer(id, epoch));
             }
             Work::End => return Some(DONE),
         }
@@ -465,7 +472,7 @@ impl BatchClient {
 enum Progress {
     None,
     Some,
-    Done(BatchReply),
+    Done(CopierReply),
 }
 
 impl Task {
@@ -509,7 +516,7 @@ impl Task {
             Work::ListOffset { asked, .. } => {
                 *asked = None;
                 match result.map_err(|error| ClientError::from(&error))? {
-                    Response::ListOffsets(body) => Ok(Progress::Done(BatchReply::Offset(listed(
+                    Response::ListOffsets(body) => Ok(Progress::Done(CopierReply::Offset(listed(
                         &body,
                         self.partition,
                     )?))),

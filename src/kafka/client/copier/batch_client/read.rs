@@ -14,8 +14,8 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{Aborted, ErrorCode, Response};
 
-use super::{BatchClient, Progress};
-use crate::copier::calls::{BatchReply, Bound, CopierReply, ReadBatches};
+use super::{Copier, Progress};
+use crate::copier::calls::{Bound, CopierReply, ReadBatches};
 use crate::copier::polls::FETCH_VERSION_MAX;
 use crate::net::{Lane, Tag};
 use crate::{ClientError, FailureKind, NetError, wire_topic};
@@ -39,7 +39,7 @@ pub(super) struct Read {
     pub asked: Option<Tag>,
 }
 
-impl BatchClient {
+impl Copier {
     pub(super) fn send_list_offsets(
         &mut self,
         now: Instant,
@@ -151,7 +151,7 @@ impl Read {
             let committed = Committed::new(&bytes, from..end, aborted)
                 .map_err(|error| ClientError::protocol(error.code(), Some(&error.to_string())))?;
             if committed.offsets.end > from || from >= end {
-                return Ok(Progress::Done(BatchReply::Committed(committed)));
+                return Ok(Progress::Done(CopierReply::Committed(committed)));
             }
         } else if first_batch.as_ref().is_some_and(Result::is_ok) || high_watermark <= from {
             let read = ReadBatches {
@@ -160,7 +160,7 @@ impl Read {
                 log_start: Offset(data.log_start_offset),
                 high_watermark,
             };
-            return Ok(Progress::Done(BatchReply::Basic(CopierReply::Read(read))));
+            return Ok(Progress::Done(CopierReply::Read(read)));
         }
 
         if first_batch.is_some() {

@@ -382,7 +382,7 @@ fn an_offered_start_is_stored_only_for_a_partition_without_an_offset() {
     for offer in &mut offers.topics[0].partitions {
         offer.committed_metadata = None;
     }
-    crate::drop_late_offers(&h.coordinator, &mut offers);
+    h.coordinator.drop_late_offers(&mut offers);
     assert_eq!(commit_errors(h.call(8, "a", offers)), [(1, 0)]);
     assert_eq!(
         fetched(h.call(8, "a", fetch_all(false))),
