@@ -7,6 +7,7 @@ import { pack } from '../../../www/js/formats/packed-text.js'
 import shownIn from '../../../www/js/i18n/glossary/lessons.js'
 import * as ofKafka from '../../../www/js/lab/commands.js'
 import { LESSONS } from '../../../www/js/lab/course.js'
+import { QUEUE_FIGURES } from '../../../www/js/lab/queue-part.js'
 import * as ofQueues from '../../../www/js/lab/queues/commands.js'
 import { defer } from '../../support/defer.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
@@ -19,7 +20,7 @@ import { offered } from '../../support/lab-wasm.mjs'
 const en = CATALOGUES.en.glossary
 const ko = CATALOGUES.ko.glossary
 const texts = CATALOGUES.en.texts
-const FIGURES = [...ofKafka.FIGURES, ...ofQueues.FIGURES]
+const FIGURES = [...ofKafka.FIGURES, ...QUEUE_FIGURES]
 
 const fileOf = (id) => fromRoot(`www/lessons/${id}.json`)
 /** Every text in a lesson. */

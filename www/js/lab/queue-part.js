@@ -1,9 +1,11 @@
 // The Lab's part about queues. It is loaded when a run, a lesson or a draft first has them.
-import { FIGURES } from './queues/commands.js'
 
 /** @typedef {typeof import('../views/lab/queues/index.js')} QueuePart */
 
 const OF_QUEUES = /^(exchange|queue|(un)?bind|publisher|worker|sender|receiver|\w+QueueServer)$/
+export const QUEUE_FIGURES =
+  `published republished confirmed unconfirmed unrouted vanished queued ready unacked redelivered
+  finished finishedAgain overtaken keyOvertaken rejected deadLettered discarded drainMs`.split(/\s+/)
 
 /**
  * Null until it is loaded.
@@ -46,7 +48,7 @@ export function isAboutQueues({ steps, answers, goals = [], figures = [] }) {
   if (commands.flatMap((command) => inEachRun(command.do)).some((name) => OF_QUEUES.test(name))) return true
 
   const checks = [...answers, ...goals].map(({ check }) => check)
-  return [...figures, ...checks].some((text) => FIGURES.includes(text.split(/\W/)[0]))
+  return [...figures, ...checks].some((text) => QUEUE_FIGURES.includes(text.split(/\W/)[0]))
 }
 
 /**

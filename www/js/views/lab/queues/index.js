@@ -2,6 +2,7 @@
 import { addTexts } from '../../../i18n/index.js'
 import { stylesReady, useStyles } from '../../../kit/styles.js'
 import { FIGURES, SUBJECTS } from '../../../lab/commands.js'
+import { QUEUE_FIGURES } from '../../../lab/queue-part.js'
 import * as own from '../../../lab/queues/commands.js'
 
 export { details } from './details.js'
@@ -13,7 +14,7 @@ useStyles('./queues.css', import.meta.url)
 await Promise.all([addTexts('queues-lab'), addTexts('queues-course'), stylesReady()])
 
 Object.assign(SUBJECTS, own.SUBJECTS)
-FIGURES.push(...own.FIGURES)
+FIGURES.push(...QUEUE_FIGURES)
 
 /** With this run free play begins. */
 export const FIRST_RUN = JSON.stringify({
