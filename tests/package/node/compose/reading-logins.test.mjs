@@ -54,7 +54,7 @@ test("an XML file that can't be parsed closes the ports, and the warning has no 
   ])) {
     const plan = mounting(t, { 'activemq.xml': contents })
     const [service] = plan.queueServices
-    const { isOpen, warning } = queueAccess(plan, {}).port(service, service.ports[0], 'openwire')
+    const { isOpen, warning } = queueAccess(plan, { host: '127.0.0.1' }).port(service, service.ports[0], 'openwire')
 
     assert.equal(isOpen, false, String(cause))
     assert.match(String(warning), /\/conf\/activemq\.xml/)

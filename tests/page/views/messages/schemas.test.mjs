@@ -193,8 +193,11 @@ test('dropped .proto and .avsc files decode and encode the messages of a queue',
     message Tip { bool given = 1; } message Bill { string drink = 1; Money price = 2; }`
   await drop(page, { name: 'bill.proto', text: proto })
   await says(page, 'dialog [role=alert]', /shared\/money\.proto/)
-  const buffer = Buffer.from('syntax = "proto3"; message Money { int64 cents = 1; }')
-  await page.setInputFiles('dialog [type=file]', { name: 'money.proto', mimeType: 'text/plain', buffer })
+  const choose = (name, buffer) => page.setInputFiles('dialog [type=file]', { name, mimeType: 'text/plain', buffer })
+  const money = 'syntax = "proto3"; message Money { int64 cents = 1; } // Größe'
+  await choose('money.proto', Buffer.from(money, 'latin1'))
+  await says(page, 'dialog', /money\.proto: .*Save it as UTF-8/)
+  await choose('money.proto', Buffer.from(`\ufeff${money}`, 'utf16le'))
   await page.selectOption('dialog [name=message]', 'Bill')
   await picture(page, 'schema-file.png')
   await submit(page)
@@ -220,6 +223,17 @@ test('dropped .proto and .avsc files decode and encode the messages of a queue',
   await submit(page)
   await search(page, 'filter', 'body.cents > 5')
   await lists(page, 'queue', [`{"cents":${LONG}}`])
+
+  // The package's build of the page starts the validator's worker in its own way.
+  await drop(page, { name: 'bill.avsc', text: avro })
+  await says(page, 'dialog [name=file]', /bill\.avsc/)
+  await choose('prices.json', Buffer.from(JSON.stringify(PRICES)))
+  await says(page, 'dialog [name=file]', /prices\.json/)
+  await submit(page)
+  await page.click('[data-do=send-json]')
+  await page.fill('dialog [name=value]', '{"price": 1, "code": "b"}')
+  await says(page, 'dialog [data-encoder]', /breaks its JSON Schema.*code.*pattern/)
+
   const topics = await page.evaluate(() => Reflect.get(globalThis, 'tabmq').admin.listTopics())
   assert.ok(!topics.includes('_schemas'))
 })

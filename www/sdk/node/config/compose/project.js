@@ -75,7 +75,7 @@ export function loadProject(files, env) {
       const text = readText(path)
       const warn = (/** @type {string} */ sentence) => void warnings.push(`${path}: ${sentence}`)
       const [root = {}, ...later] = within(path, () => parseYaml(text ?? '', warn)).map(mappingOf)
-      opened.set(path, text === undefined ? text : { path, root, later })
+      opened.set(path, text === undefined ? undefined : { path, root, later })
     }
     return opened.get(path)
   }
