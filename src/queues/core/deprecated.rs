@@ -8,7 +8,8 @@ use crate::{Queues, RabbitMqVersion, SessionId};
 const KIND: &str = "deprecated features";
 
 impl Queues {
-    /// Warns of a queue that is neither durable nor exclusive. Call it after a client's declaration.
+    /// Warns of a queue that is neither durable nor exclusive. Call it after a client's
+    /// declaration.
     pub fn warn_of_transient_queue(&mut self, session: SessionId, name: &str) {
         let Some(vhost) = self
             .sessions
@@ -23,16 +24,14 @@ impl Queues {
             && !(queue.spec.durable || queue.spec.exclusive)
         {
             let text = format_args!(
-                "{} is neither durable nor exclusive. By default, RabbitMQ 4.3 refuses all such self.",
+                "{} is neither durable nor exclusive. By default, RabbitMQ 4.3 refuses all such queues.",
                 queue.resource()
             );
             self.warnings
                 .add(KIND, "transient_nonexcl_queues".into(), text);
         }
     }
-}
 
-impl Queues {
     /// Warns that a client has set a prefetch for a whole channel.
     pub fn warn_of_global_prefetch(&mut self) {
         // Don't warn when following 3.13: reporting that version is what makes Celery set one.

@@ -55,9 +55,7 @@ impl Connection {
     pub fn messages_deleted(&mut self, context: &mut Context) {
         self.client.free_prefetch(context);
     }
-}
 
-impl Connection {
     /// A new connection. `name` has the form `127.0.0.1:50000 -> 127.0.0.1:61613`.
     pub fn new(now: Instant, id: ConnectionId, name: String, wire: Box<dyn Wire>) -> Self {
         let link = Link::new(now, HANDSHAKE_TIMEOUT);

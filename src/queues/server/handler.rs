@@ -173,7 +173,7 @@ impl ProtocolHandler for tabmq_jms::Connection {
     }
 
     fn messages_deleted(&mut self, context: &mut Context) {
-        Self::messages_deleted(self, context);
+        self.messages_deleted(context);
     }
 
     fn end(&mut self, context: &mut Context) {

@@ -94,6 +94,64 @@ pub struct Server {
 }
 
 impl Server {
+    /// A server that begins to load in its first turn.
+    pub fn new(now: Instant, options: Options) -> Self {
+        let Options {
+            bootstrap,
+            seed,
+            cache_bytes,
+        } = options;
+        let mut net = Net::new("tabmq-queues".to_owned(), bootstrap.clone(), BROKER_TIMEOUT);
+        let streams = ClientOptions {
+            client_id: "tabmq-streams".to_owned(),
+            bootstrap,
+            request_timeout: BROKER_TIMEOUT,
+        };
+        net.forbid_creation();
+
+        Self {
+            now,
+            started_at: now,
+            wake_at: Some(now),
+            state: State::Loading,
+            stop_at: None,
+            journal: Journal::new(now, &mut net, tabmq_queues::Options { seed, cache_bytes }),
+            net,
+            failover: None,
+            resumed_at: None,
+            leaving_until: None,
+            brokers: Brokers::default(),
+            topics: Topics::new(streams, seed),
+            queues: None,
+            sockets: Sockets::default(),
+            requests: Requests::default(),
+            emptying: Emptying::default(),
+            alarm: None,
+            connections: 0,
+            limits: Limits::default(),
+            is_tracing: false,
+            is_recording: false,
+            is_separate_from_kafka: false,
+            allows_anonymous_jms: false,
+            fault_rules: Vec::new(),
+            clock: Clock::default(),
+            outputs: VecDeque::from([Output::State(State::Loading)]),
+        }
+    }
+
+    /// A server whose journal other processes may use too. It runs its startup checks (`Preflight`)
+    /// and waits for `admit`. Only then does it fence the previous server.
+    pub fn sharing(now: Instant, options: Options, sharing: Sharing) -> Self {
+        let mut server = Self::new(now, options.clone());
+        server.failover = Some(Box::new(Failover::new(
+            now,
+            &mut server.net,
+            &options,
+            sharing,
+        )));
+        server
+    }
+
     /// From now on, no topic is a stream, and a new stream's topic begins with `amq.stream.`.
     /// Call it before the first turn.
     pub fn separate_from_kafka(&mut self) {
@@ -160,64 +218,6 @@ impl Server {
     /// Call it before the first turn.
     pub fn set_limits(&mut self, limits: Limits) {
         self.limits = limits;
-    }
-
-    /// A server that begins to load in its first turn.
-    pub fn new(now: Instant, options: Options) -> Self {
-        let Options {
-            bootstrap,
-            seed,
-            cache_bytes,
-        } = options;
-        let mut net = Net::new("tabmq-queues".to_owned(), bootstrap.clone(), BROKER_TIMEOUT);
-        let streams = ClientOptions {
-            client_id: "tabmq-streams".to_owned(),
-            bootstrap,
-            request_timeout: BROKER_TIMEOUT,
-        };
-        net.forbid_creation();
-
-        Self {
-            now,
-            started_at: now,
-            wake_at: Some(now),
-            state: State::Loading,
-            stop_at: None,
-            journal: Journal::new(now, &mut net, tabmq_queues::Options { seed, cache_bytes }),
-            net,
-            failover: None,
-            resumed_at: None,
-            leaving_until: None,
-            brokers: Brokers::default(),
-            topics: Topics::new(streams, seed),
-            queues: None,
-            sockets: Sockets::default(),
-            requests: Requests::default(),
-            emptying: Emptying::default(),
-            alarm: None,
-            connections: 0,
-            limits: Limits::default(),
-            is_tracing: false,
-            is_recording: false,
-            is_separate_from_kafka: false,
-            allows_anonymous_jms: false,
-            fault_rules: Vec::new(),
-            clock: Clock::default(),
-            outputs: VecDeque::from([Output::State(State::Loading)]),
-        }
-    }
-
-    /// A server whose journal other processes may use too. It runs its startup checks (`Preflight`)
-    /// and waits for `admit`. Only then does it fence the previous server.
-    pub fn sharing(now: Instant, options: Options, sharing: Sharing) -> Self {
-        let mut server = Self::new(now, options.clone());
-        server.failover = Some(Box::new(Failover::new(
-            now,
-            &mut server.net,
-            &options,
-            sharing,
-        )));
-        server
     }
 
     /// True while a sharing server is ready to take the journal, and waits for the host to call

@@ -89,18 +89,6 @@ pub struct Host {
 }
 
 impl Host {
-    /// As `Host::connect`, for a client of `tabmq/jobs`.
-    pub fn connect_jobs(&mut self, now: Instant) -> SocketId {
-        self.connect_as(now, Peer::in_process(ProtocolKind::Jobs))
-    }
-
-    /// Calls `Server::advance_to` in the next turn of the server that gets new sockets.
-    pub fn advance_to(&mut self, ahead: Duration) {
-        if let Some(process) = self.processes.get_mut(&self.target) {
-            process.advance_to(ahead);
-        }
-    }
-
     /// A host without a server.
     pub fn new(seed: u64) -> Self {
         Self {
@@ -266,6 +254,18 @@ impl Host {
             false => self.close_at_server(now, id),
         }
         id
+    }
+
+    /// As `Host::connect`, for a client of `tabmq/jobs`.
+    pub fn connect_jobs(&mut self, now: Instant) -> SocketId {
+        self.connect_as(now, Peer::in_process(ProtocolKind::Jobs))
+    }
+
+    /// Calls `Server::advance_to` in the next turn of the server that gets new sockets.
+    pub fn advance_to(&mut self, ahead: Duration) {
+        if let Some(process) = self.processes.get_mut(&self.target) {
+            process.advance_to(ahead);
+        }
     }
 
     /// Sends a client's bytes.

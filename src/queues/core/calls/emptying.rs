@@ -8,8 +8,8 @@ use crate::session::PendingOutput;
 use crate::{DropReason, Queues, SessionId};
 
 impl Queues {
-    /// Deletes all messages, even those that clients hold: settling one of those later has no effect.
-    /// The records of streams stay.
+    /// Deletes all messages, even those that clients hold: settling one of those later has no
+    /// effect. The records of streams stay.
     pub fn delete_all_messages(&mut self) {
         for id in Vec::from_iter(self.queues.keys().copied()) {
             self.empty_queue(id);
@@ -28,18 +28,14 @@ impl Queues {
         self.empty_histories();
         self.run();
     }
-}
 
-impl Queues {
     /// Sets a topic's record count to 0 at once, without waiting for the next list of topics.
     pub fn note_emptied_topic(&mut self, topic: &str) {
         if let Some(records) = self.topics.known.get_mut(topic) {
             *records = 0;
         }
     }
-}
 
-impl Queues {
     fn empty_queue(&mut self, id: QueueId) {
         let Some(mut queue) = self.queues.remove(&id) else {
             return;

@@ -79,8 +79,8 @@ struct ClientProgress<'a> {
 }
 
 impl Queues {
-    /// Describes all queues, and marks those that get the messages of the JMS topic `topic` or of the
-    /// exchange `exchange`. Either name may be empty.
+    /// Describes all queues, and marks those that get the messages of the JMS topic `topic` or of
+    /// the exchange `exchange`. Either name may be empty.
     pub fn progress<'a>(&'a self, topic: &str, exchange: &str) -> Progress<'a> {
         let mut bound = SortedSet::new();
         let mut exchanges = Vec::new();

@@ -340,7 +340,7 @@ impl<'a> Parser<'a> {
                 end @ (':' | ')') => return Ok(end == ':'),
                 _ => {
                     return Err(
-                        "recursion, conditions and flags other than i, m, s, x and U are not supported",
+                        "recursion, conditions and flags other than imsxU are not supported",
                     );
                 }
             }

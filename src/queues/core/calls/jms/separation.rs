@@ -8,7 +8,7 @@ use crate::jms::{Address, OWN_VHOST, VHOST};
 use crate::{Queues, VhostSpec};
 
 impl Queues {
-    /// Creates that virtual host, unless `/` has data of JMS or the name is taken. Call it before
+    /// Creates JMS's virtual host, unless `/` has data of JMS or the name is taken. Call it before
     /// any client connects.
     pub fn separate_jms(&mut self) {
         if self.vhost(OWN_VHOST).is_none() && !self.has_shared_jms_data() {
