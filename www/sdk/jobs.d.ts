@@ -9,7 +9,7 @@ import type { Cluster, clientOf } from './index.js'
  * Opens jobs whose data has a `Date`, which arrives as text. Other data and type parameters take the next signature.
  * @hidden
  */
-export function openJobs<Data = any>(
+export function openJobs<Data = unknown>(
   source: Cluster | Queues<StandbyState> | Awaited<ReturnType<typeof clientOf>>,
   name: [Data] extends [AsText<Data>] ? never : string,
   options?: OpenJobsOptions,
@@ -20,7 +20,7 @@ export function openJobs<Data = any>(
  * @param name 1 to 60 letters, digits, dots, colons, dashes or underscores
  * @param options also the defaults for each `add`
  */
-export function openJobs<Data = any>(
+export function openJobs<Data = unknown>(
   source: Cluster | Queues<StandbyState> | Awaited<ReturnType<typeof clientOf>>,
   name: string,
   options?: OpenJobsOptions,

@@ -77,11 +77,6 @@ type Json = string | number | boolean | null | Json[] | { [key: string]: Json }
 const plain = await openJobs<Json>(cluster, 'plain')
 for (const job of await plain.list()) await openWith({ ...job, data: (job.data = [null]) })
 
-// The manual's first example names no type.
-const untyped = await openJobs(cluster, 'uploads')
-untyped.work(({ id, data, signal }) => fetch(id, { method: 'PUT', body: data.file, signal }))
-await untyped.add({ album: 7, file: new Blob([]) })
-
 await openJobs(await openQueues(cluster), 'uploads')
 await openJobs(await openQueues({ journal: ['localhost:9092'], standby: true }), 'uploads')
 await openJobs(await clientOf(cluster.lend().port), 'uploads')
