@@ -1,13 +1,15 @@
 // Keeps the records of the outbox and its dead letters from expiring, also in a topic that was deleted and created
 // again.
 import { ConfigResourceTypes } from '../base/index.js'
-import { KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
+import { KEEP, letterTopicOf, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { groupFor } from './progress.js'
+
+/** A dead letter has its record's timestamp, which is in the future after the clock was set back. */
+const ANY_TIMESTAMP = { name: 'message.timestamp.after.max.ms', value: '9223372036854775807' }
 
 const DEAD_LETTER_CONFIGS = [
   ...KEEP,
-  // A dead letter has its record's timestamp, which is in the future after the clock was set back.
-  { name: 'message.timestamp.after.max.ms', value: '9223372036854775807' },
+  ANY_TIMESTAMP,
   // A dead letter is larger than its record, and is not compressed.
   { name: 'max.message.bytes', value: String(100 << 20) },
 ]
@@ -62,7 +64,8 @@ export class RetentionGuard {
 
 /**
  * Leaves out of an existing topic's spec what would let an outbox's unsent records go. `upstream` would undo it, but
- * may run too late. An outbox's topic has `KEEP`, and offsets of the outbox's group.
+ * may run too late. An outbox's topic has `KEEP`, and offsets of the outbox's group. Those may have expired, or never
+ * have been committed, so a dead-letter topic with the config that only an outbox sets counts too.
  * @param {import('../kafka/admin/admin.js').Admin} admin
  * @param {import('../index.js').TopicSpec} spec
  */
@@ -72,14 +75,20 @@ export async function withoutOutboxRetention(admin, spec) {
   if (others.length === configEntries.length) return spec
 
   const own = await ownConfigs(admin, ConfigResourceTypes.TOPIC, topic)
+  if (KEEP.some(({ name, value }) => own[name] !== value)) return spec
+
+  const letters = await ownConfigs(admin, ConfigResourceTypes.TOPIC, letterTopicOf(topic)).catch(unlessUnknown)
   const isOutbox =
-    KEEP.every(({ name, value }) => own[name] === value) &&
+    letters?.[ANY_TIMESTAMP.name] === ANY_TIMESTAMP.value ||
     (await admin.fetchOffsets({ groupId: groupFor(topic) })).some((one) => one.topic === topic)
   return isOutbox ? { ...spec, configEntries: others } : spec
 }
 
-/** @param {{ type?: string }} error */
+/**
+ * A name that is too long, as that of a long topic's dead letters may be, belongs to no topic either.
+ * @param {{ type?: string }} error
+ */
 function unlessUnknown(error) {
-  if (error.type !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  if (error.type !== 'UNKNOWN_TOPIC_OR_PARTITION' && error.type !== 'INVALID_TOPIC_EXCEPTION') throw error
   return undefined
 }

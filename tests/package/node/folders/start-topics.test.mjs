@@ -82,11 +82,15 @@ test("a start does not let an outbox's unsent records expire", async (t) => {
   const expiring = entriesOf({ 'cleanup.policy': 'compact,delete', 'retention.ms': 1, 'max.message.bytes': 5000 })
   const topics = (/** @type {typeof keeping} */ other) => [
     { topic: 'items', configEntries: expiring },
+    { topic: 'uncommitted', configEntries: expiring },
     { topic: 'other', configEntries: other },
   ]
   const first = await open(t, { brokers: 1, dataDir, config, topics: topics(keeping) })
-  await (await first.upstream({ topic: 'items', send: () => true })).stop()
-  for (const topic of ['items', 'other'])
+  await (await first.upstream({ topic: 'items', deadLetterTopic: 'refused', send: () => true })).stop()
+  // Offsets may expire, and an outbox of 0.8.0 has none before its first send.
+  await (await first.upstream({ topic: 'uncommitted', send: () => true })).stop()
+  await first.kafka().admin().deleteGroups(['upstream.uncommitted'])
+  for (const topic of ['items', 'uncommitted', 'other'])
     await first
       .kafka()
       .producer()
@@ -104,6 +108,8 @@ test("a start does not let an outbox's unsent records expire", async (t) => {
     'max.message.bytes': '5000',
   })
   await until('the other topic has expired', async () => (await admin.fetchTopicOffsets('other'))[0].low === '1')
+  assert.equal((await admin.fetchTopicOffsets('uncommitted'))[0].low, '0')
+  assert.equal((await configsOf(admin, 'uncommitted'))['retention.ms'], '-1')
   const sent = []
   await cluster.upstream({ topic: 'items', send: ([{ value }]) => sent.push(String(value)) > 0 })
   await until('the record is sent', () => sent.includes('apples'))
