@@ -153,6 +153,8 @@ export interface Link {
   restored(plain: { name: string; message: string }): Error
   /** Where the brokers run: lets the inspector of a management port join the cluster. */
   admitPage?: (page: string, port: MessagePort, gone: Promise<void>) => void
+  /** Where the brokers run: stores the settings from before this start again. */
+  undoSettings?: () => Promise<void> | undefined
   /** True in a page that has joined a cluster in Node. */
   neverHosts?: boolean
   /** Passes a worker's URL through the package's policy for Trusted Types. */

@@ -170,6 +170,7 @@ export class ClusterTab {
       link.hideTopics = (streams) => ownership.command('hideQueueTopics', streams)
       link.faults = () => (this.role === 'owner' ? ownership.command('faults') : null)
       link.admitPage = (page, port, gone) => ownership.admit(page, port, gone)
+      link.undoSettings = () => ownership.cluster?.undoSettings()
     }
     /** @type {import('../embed/types.js').ClusterLink['observe']} */
     const observe = (listener, replay) => {

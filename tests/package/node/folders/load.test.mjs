@@ -48,6 +48,19 @@ test('a folder loads a file once, and refuses one that it can neither load nor r
   assert.match(await refusalOf(t, 2, ...flags('renamed')), CONFLICT)
 })
 
+test('a start that fails after its brokers have started does not store its retention', async (t) => {
+  const dataDir = scratch(t)
+  const file = join(scratch(t), 'orders.zip')
+  const first = await open(t, { ...ONE, dataDir, topics: ['orders'] })
+  const { settings } = first
+  writeFileSync(file, await first.snapshot())
+  await first.close()
+
+  const flags = ['--port', '0', '--data-dir', dataDir, '--config', 'log.retention.hours=1']
+  assert.match(await refusalOf(t, 2, ...flags, '--load', file), /is not loaded/)
+  assert.deepEqual((await open(t, { ...ONE, dataDir })).settings, settings)
+})
+
 test('--topic applies to a loaded topic, or the start fails before it writes anything', async (t) => {
   const dataDir = scratch(t)
   const file = join(scratch(t), 'orders.zip')

@@ -136,11 +136,17 @@ let portDecisions = decidedPorts(groups, access, hasLocalGuest)
  * @type {(() => Promise<unknown>) | undefined}
  */
 let closeQueues
+/**
+ * A start that fails must not leave its configs in the data folder, where a retention would apply to the next start.
+ * @type {import('../../amqp/messages.js').Link['undoSettings']}
+ */
+let undoSettings
 endWhenAsked(() => closeQueues?.())
 if (values['exit-with-stdin']) interruptWithStdin()
 try {
   await (journal === undefined ? runCluster() : runOnJournal(journal))
 } catch (error) {
+  await undoSettings?.()?.catch(({ message }) => console.warn(`tabmq: this start's configs stay stored: ${message}`))
   if (error instanceof CommandError) throw error
   const [, storedBrokers] = /^brokers: cluster '.*' has (\d+)/.exec(error.message) ?? []
   if (storedBrokers)
@@ -253,6 +259,9 @@ async function runCluster() {
     dataDir,
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
+  /** @type {import('../../amqp/messages.js').Link} */
+  const link = Object(cluster)[QUEUE_LINK]
+  undoSettings = link.undoSettings
   if (dataDir && plan) await ensureStartTopics(cluster, plan.alteredTopics)
   warnOfKeptSettings(cluster, configs, profile, Boolean(plan?.brokers.length))
   warnOfFewBrokers(cluster)
@@ -263,8 +272,6 @@ async function runCluster() {
   const afterLoad = () => ensureStartTopics(cluster, [...(plan?.alteredTopics ?? []), ...flagTopics])
   if (loaded) await afterLoad()
 
-  /** @type {import('../../amqp/messages.js').Link} */
-  const link = Object(cluster)[QUEUE_LINK]
   link.isSeparate = isSeparate
   link.hasOpenJms = access.hasOpenJms
   link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
