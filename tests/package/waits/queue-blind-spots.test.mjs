@@ -142,7 +142,11 @@ test('drained does not resolve while the queues that a cluster has stored are cl
   const queues = await openQueues(cluster)
   await (await openJobs(queues, 'mail')).add('hello')
   await queues.close()
-  await outlasts((limit) => cluster.drained(limit), /queues are not open.*openQueues/)
+  await outlasts(
+    (limit) => cluster.drained(limit),
+    /queues are not open.*openQueues.* except: \[{ queue: '__queues' }\]$/,
+  )
+  await cluster.drained({ except: [{ queue: '__queues' }] })
 
   const got = []
   const jobs = await openJobs(cluster, 'mail')

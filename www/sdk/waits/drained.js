@@ -1,6 +1,6 @@
 // The check of `drained`: have the consumers finished their work?
 import { JOURNAL_TOPIC } from '../base/index.js'
-import { MAY_COME_BACK } from './findings.js'
+import { MAY_COME_BACK, cure } from './findings.js'
 import { checkGroupless } from './groupless.js'
 import { checkGroup } from './members.js'
 import { checkNonMembers, checkStandaloneGroup } from './non-members.js'
@@ -81,8 +81,11 @@ function checkAllQueues(poll) {
   const { logs, server, serverPendingReason, history, findings, options } = poll
   if (serverPendingReason) return void findings.pending.push(serverPendingReason)
   if (!server) {
-    if (logs.idOf(JOURNAL_TOPIC))
-      findings.pending.push('the queues are not open, and may have work: call openQueues or openJobs, or name a group')
+    const all = { queue: JOURNAL_TOPIC }
+    if (logs.idOf(JOURNAL_TOPIC) && !isSelected(options.except, all))
+      findings.pending.push(
+        `the queues are not open, and may have work. Open them with openQueues, openJobs or a port, or ${cure('except', all)}`,
+      )
     return
   }
 
