@@ -4,12 +4,14 @@ use tabmq_base::config::Profile;
 use tabmq_log::io::Recovered;
 use tabmq_protocol::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use tabmq_protocol::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
+use tabmq_protocol::messages::create_acls_request::AclCreation;
 use tabmq_protocol::messages::create_topics_request::CreatableTopic;
-use tabmq_protocol::messages::{
-    Acl, AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, CreateAclsRequest,
-    DeleteAclsRequest, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
-};
 use tabmq_protocol::messages::{AlterClientQuotasRequest, ApiVersionsRequest, CreateTopicsRequest};
+use tabmq_protocol::messages::{
+    AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, CreateAclsRequest,
+    DeleteAclsRequest, DescribeAclsRequest, SaslAuthenticateRequest, SaslAuthenticateResponse,
+    SaslHandshakeRequest,
+};
 use tabmq_protocol::{
     ApiKey, ErrorCode, Request, Response, decode_response, encode_request, typed,
 };
@@ -277,10 +279,16 @@ fn a_fault_hits_a_request_of_a_login_or_of_credentials_once() {
     }
 }
 
-fn acl(topic: &'static str) -> Acl {
-    Acl::default()
+fn acl(topic: &'static str) -> DescribeAclsRequest {
+    DescribeAclsRequest::default()
         .with_resource_type(2)
         .with_resource_name(Some(topic.into()))
+}
+
+fn creation(topic: &'static str) -> AclCreation {
+    AclCreation::default()
+        .with_resource_type(2)
+        .with_resource_name(topic.into())
 }
 
 /// The errors that a client gets for DescribeAcls, CreateAcls and DeleteAcls of a topic.
@@ -288,7 +296,7 @@ fn acl_errors(bench: &mut Bench, topic: &'static str) -> [i16; 3] {
     let requests: [Request; 3] = [
         acl(topic).into(),
         CreateAclsRequest::default()
-            .with_creations(vec![acl(topic)])
+            .with_creations(vec![creation(topic)])
             .into(),
         DeleteAclsRequest::default()
             .with_filters(vec![acl(topic)])
@@ -338,7 +346,7 @@ fn a_request_about_acls_is_limited_after_a_login_too() {
     let mut bench = Bench::running();
     bench.open(1);
     bench.send(1, &[handshake("PLAIN"), token("\0u1\0hush")]);
-    let long = acl("orders").with_principal(Some("x".repeat(30_000).into()));
+    let long = creation("orders").with_principal("x".repeat(30_000).into());
     for (count, closed) in [(17, 0), (18, 1)] {
         let request = CreateAclsRequest::default().with_creations(vec![long.clone(); count]);
         bench.send(1, &[frame(request)]);

@@ -27,8 +27,8 @@ fn topic_name(value: &str) -> TopicName {
     TopicName(text(value))
 }
 
-fn acl(topic: TopicName) -> Acl {
-    Acl::default()
+fn acl(topic: TopicName) -> DescribeAclsRequest {
+    DescribeAclsRequest::default()
         .with_resource_type(2)
         .with_resource_name(Some(topic.0))
 }
@@ -695,9 +695,14 @@ pub(super) fn request(key: ApiKey, version: i16, named: &Named<'_>) -> Request {
                 .into()
         }
         ApiKey::DescribeAcls => acl(topic).into(),
-        ApiKey::CreateAcls => CreateAclsRequest::default()
-            .with_creations(vec![acl(topic)])
-            .into(),
+        ApiKey::CreateAcls => {
+            let creation = create_acls_request::AclCreation::default()
+                .with_resource_type(2)
+                .with_resource_name(topic.0);
+            CreateAclsRequest::default()
+                .with_creations(vec![creation])
+                .into()
+        }
         ApiKey::DeleteAcls => DeleteAclsRequest::default()
             .with_filters(vec![acl(topic)])
             .into(),

@@ -3,7 +3,7 @@
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_controller::Resource;
-use tabmq_protocol::messages::{Acl, TopicName};
+use tabmq_protocol::messages::TopicName;
 use tabmq_protocol::{ApiKey, Request, StrBytes};
 
 use super::target::{Target, Topic, topic_of};
@@ -374,9 +374,15 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
         Request::DescribeConfigs(it) => resources!(it),
         Request::AlterConfigs(it) => resources!(it),
         Request::IncrementalAlterConfigs(it) => resources!(it),
-        Request::DescribeAcls(it) => visitor.acls(std::slice::from_ref(it)),
-        Request::CreateAcls(it) => visitor.acls(&it.creations),
-        Request::DeleteAcls(it) => visitor.acls(&it.filters),
+        Request::DescribeAcls(it) => visitor.acl(it.resource_type, it.resource_name.as_ref()),
+        Request::CreateAcls(it) => it
+            .creations
+            .iter()
+            .for_each(|it| visitor.acl(it.resource_type, Some(&it.resource_name))),
+        Request::DeleteAcls(it) => it
+            .filters
+            .iter()
+            .for_each(|it| visitor.acl(it.resource_type, it.resource_name.as_ref())),
         _ => {}
     }
 }
@@ -417,14 +423,12 @@ impl Visitor<'_> {
         self.at += 1;
     }
 
-    fn acls(&mut self, acls: &[Acl]) {
-        for acl in acls {
-            if let (ACL_TOPIC, Some(name)) = (acl.resource_type, &acl.resource_name) {
-                self.topic(Topic {
-                    name: name.clone(),
-                    ..Topic::default()
-                });
-            }
+    fn acl(&mut self, resource_type: i8, name: Option<&StrBytes>) {
+        if let (ACL_TOPIC, Some(name)) = (resource_type, name) {
+            self.topic(Topic {
+                name: name.clone(),
+                ..Topic::default()
+            });
         }
     }
 

@@ -1,5 +1,4 @@
-//! The messages of logins, credentials and ACLs. Those of ACLs go only as far as needed to refuse
-//! them: a response's list of ACLs is always empty.
+//! The messages of logins, credentials and ACLs.
 
 use super::*;
 
@@ -73,21 +72,42 @@ message! { describe_acls_request::DescribeAclsRequest, flexible 2+;
     }
 }
 
-/// A creation and a deletion's filter have the same fields.
-pub type Acl = DescribeAclsRequest;
+/// A deletion's filter has the fields of a description's.
+pub type DeleteAclsFilter = DescribeAclsRequest;
 
 message! { describe_acls_response::DescribeAclsResponse, flexible 2+;
     DescribeAclsResponse {
         throttle_time_ms: i32;
         error_code: i16;
         error_message: Option<StrBytes>;
-        resources: Vec<Acl>;
+        resources: Vec<DescribeAclsResource>;
+    }
+    DescribeAclsResource {
+        resource_type: i8;
+        resource_name: StrBytes;
+        pattern_type: i8;
+        acls: Vec<AclDescription>;
+    }
+    AclDescription {
+        principal: StrBytes;
+        host: StrBytes;
+        operation: i8;
+        permission_type: i8;
     }
 }
 
 message! { create_acls_request::CreateAclsRequest, flexible 2+;
     CreateAclsRequest {
-        creations: Vec<Acl>;
+        creations: Vec<AclCreation>;
+    }
+    AclCreation {
+        resource_type: i8;
+        resource_name: StrBytes;
+        pattern_type: i8;
+        principal: StrBytes;
+        host: StrBytes;
+        operation: i8;
+        permission_type: i8;
     }
 }
 
@@ -104,7 +124,7 @@ message! { create_acls_response::CreateAclsResponse, flexible 2+;
 
 message! { delete_acls_request::DeleteAclsRequest, flexible 2+;
     DeleteAclsRequest {
-        filters: Vec<Acl>;
+        filters: Vec<DeleteAclsFilter>;
     }
 }
 
@@ -116,6 +136,17 @@ message! { delete_acls_response::DeleteAclsResponse, flexible 2+;
     DeleteAclsFilterResult {
         error_code: i16;
         error_message: Option<StrBytes>;
-        matching_acls: Vec<Acl>;
+        matching_acls: Vec<DeleteAclsMatchingAcl>;
+    }
+    DeleteAclsMatchingAcl {
+        error_code: i16;
+        error_message: Option<StrBytes>;
+        resource_type: i8;
+        resource_name: StrBytes;
+        pattern_type: i8;
+        principal: StrBytes;
+        host: StrBytes;
+        operation: i8;
+        permission_type: i8;
     }
 }
