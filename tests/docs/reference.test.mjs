@@ -127,10 +127,6 @@ test('Rust, JavaScript and the page of formats have the same versions', () => {
       ['www/js/lab/commands.js', constant('SCRIPT_VERSION')],
       row('a script of the Lab'),
     ],
-    [
-      ['src/queues/server/jobs/frame.rs', constant('VERSION')],
-      ['www/sdk/jobs/frames.js', constant('FRAME_VERSION')],
-    ],
   ]) {
     const versions = places.map(
       ([file, pattern]) => read(String(file)).match(pattern)?.[1] ?? assert.fail(`${file}: ${pattern}`),

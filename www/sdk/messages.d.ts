@@ -193,6 +193,7 @@ export type ToLender =
 
 /** What tabmq/jobs needs. It is bundled by itself, so it can't import the classes of the queues. */
 export interface JobsLink {
+  version: string
   connect(): MessagePort
   closed: AbortSignal
   /** Why the queue server may not answer. */

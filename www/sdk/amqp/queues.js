@@ -214,6 +214,7 @@ export class Queues {
   /** @returns {import('../messages.js').JobsLink} */
   get [JOBS_LINK]() {
     return {
+      version: this.#link.version,
       connect: () => this.#connect(`${this.#link.tab.slice(1, 13)}:${++this.#lastConnection} -> tabmq:0`, 'jobs', true),
       closed: this.#closed.signal,
       obstacle: () =>

@@ -1,5 +1,14 @@
 // The object that `openJobs` returns.
-import { JOBS_LINK, QUEUE_LINK, TabmqOptionError, check, messageOf, refuseOptions } from '../base/index.js'
+import {
+  JOBS_LINK,
+  PACKAGE_VERSION,
+  QUEUE_LINK,
+  TabmqOptionError,
+  check,
+  messageOf,
+  otherScript,
+  refuseOptions,
+} from '../base/index.js'
 import { Store } from '../delivery/index.js'
 import { PIECE_BYTES, persist, randomText } from '../platform/index.js'
 import { CallOrder } from './call-order.js'
@@ -79,6 +88,7 @@ export class Jobs {
     const link = Object(Object(source)[QUEUE_LINK] ? await openQueues(source) : source)[JOBS_LINK]
     if (!link) throw new TabmqOptionError('cluster', 'must be what createCluster, openQueues or clientOf has given')
     const options = checked(link, () => {
+      if (link.version !== PACKAGE_VERSION) throw new TabmqOptionError('cluster', otherScript('jobs.js'))
       if (typeof name === 'string' && NAME.test(name)) return check(given, OPEN_RULES)
       throw new TabmqOptionError('name', 'must be 1 to 60 letters, digits, dots, colons, dashes or underscores')
     })

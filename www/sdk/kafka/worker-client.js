@@ -208,6 +208,7 @@ async function borrow(port) {
   }
   /** @type {import('../messages.js').JobsLink} */
   const jobs = {
+    version: PACKAGE_VERSION,
     connect: () => connect({ type: 'jobs', id: ++next }),
     closed: closing.signal,
     obstacle: () => storageProblem ?? 'the page that lends the cluster must call openJobs too',

@@ -5,9 +5,6 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 use tabmq_queues::JobRow;
 
-/// Tabs of different releases may meet. Raise it when a frame changes.
-pub const VERSION: u32 = 3;
-
 /// The operation that a request asks for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -48,7 +45,6 @@ pub enum Op {
 pub struct Request {
     pub op: Op,
     pub call: u64,
-    pub version: u32,
     pub name: String,
     pub id: String,
     pub ids: Vec<String>,

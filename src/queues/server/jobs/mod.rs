@@ -249,9 +249,8 @@ impl Connection {
     }
 
     fn open(&mut self, now: Instant, request: &Request, queues: &mut Queues) -> Result<(), Error> {
-        if request.op != Op::Open || request.version != frame::VERSION {
-            return Err(ErrorKind::NotImplemented
-                .because("jobs.js has another version of tabmq than the queue server"));
+        if request.op != Op::Open {
+            return Err(ErrorKind::NotImplemented.because("the first request must be 'open'"));
         }
 
         let [session, reader] = self.sessions();

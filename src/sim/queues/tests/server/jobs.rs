@@ -44,7 +44,7 @@ impl Jobs {
             socket: h.host.connect_jobs(h.world.now()),
             last_call: 0,
         };
-        jobs.call(h, json!({ "op": "open", "version": 3, "name": name }));
+        jobs.call(h, json!({ "op": "open", "name": name }));
         jobs
     }
 
