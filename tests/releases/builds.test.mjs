@@ -70,7 +70,7 @@ for (const commit of OLDER)
   })
 
 const LAST = RELEASES[RELEASES.length - 1]
-const REFUSED = /open in another tab, and that tab has another version of tabmq: reload .* \(takeOver: true\)/
+const REFUSED = /open in another tab, and that tab has another version of tabmq.*: reload .* \(takeOver: true\)/
 
 const album = (page, name, ...args) => inTab(page, 'uploads', name, ...args)
 const closes = (page) => until('the tab has closed the cluster', async () => (await album(page, 'role')) === 'closed')
@@ -137,7 +137,7 @@ test('this build and the last release refuse to join a cluster of the other in N
   ]) {
     const cluster = await owner.createCluster({ brokers: 1 })
     defer(t, () => cluster.close())
-    await assert.rejects(page.joinCluster(await cluster.ui()), /tabmq than the command: reload the page/)
+    await assert.rejects(page.joinCluster(await cluster.ui()), /this page has .*tabmq.* the command.*: reload the page/)
   }
 })
 

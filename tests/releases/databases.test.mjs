@@ -154,7 +154,10 @@ test('tabs of two versions do not join, and say which one to reload', LONG, asyn
   const { site, browser, page } = await withDatabases(t, [])
   const old = await browser.open(site.blank)
   await old.evaluate(releasedOwner)
-  await assert.rejects(inTab(page, 'shop', 'open'), /another version of tabmq: .* reload the other tab/)
+  await assert.rejects(
+    inTab(page, 'shop', 'open'),
+    /version of tabmq \(≤0\.8\.0, not [\d.]+\): .* reload the other tab/,
+  )
   const shown = await openPage(browser, site, { query: 'lang=en&name=shop' })
   await says(shown, '[data-failure=otherTab]', /Reload the other tab/)
   await picture(shown, 'other-version.png')
@@ -168,7 +171,7 @@ test('tabs of two versions do not join, and say which one to reload', LONG, asyn
       return new Promise((resolve) => (channel.onmessage = ({ data }) => resolve(data)))
     }, version)
     assert.equal(answer.type, 'refused')
-    assert.match(answer.why, /another version of tabmq: reload this tab/)
+    assert.match(answer.why, /version of tabmq \([\d.]+, not ≤0\.8\.0\): reload this tab/)
   }
 })
 

@@ -106,8 +106,10 @@ test('a page works with a command that names no version, and says what to do abo
   await assert.rejects((await oneBroker(t)).attach(`ws://${at}/attach/x`), refusal)
 
   // Up to 0.8.0, the hello of --ui has the version 1.
-  for (version of [1, '99.0.0'])
-    await assert.rejects(joinCluster(`http://${at}/?join=x`), { ...refusal, message: /another version of tabmq/ })
+  for (version of [1, '99.0.0']) {
+    const message = RegExp(`tabmq ${PACKAGE_VERSION}, and the command ${version === 1 ? '≤0.8.0' : version}: reload`)
+    await assert.rejects(joinCluster(`http://${at}/?join=x`), { ...refusal, message })
+  }
 })
 
 test('100 pages are admitted, and one more when one has left', async (t) => {

@@ -10,11 +10,23 @@ export const PACKAGE_VERSION = '0.9.0'
 /** The version of a broker's IndexedDB database, as in src/hosts/web/indexed_db/migrations.rs. */
 export const DATABASE_VERSION = 9
 
-/** Why a tab can't join the owner. */
-export const OTHER_VERSION = /* @__PURE__ */ coded(
-  'otherVersion',
-  'that tab has another version of tabmq: reload this tab, or else reload the other tab',
-)
+/**
+ * Names the release that has sent a version. Up to 0.8.0, they sent other numbers or none.
+ * @param {unknown} version
+ */
+export const releaseOf = (version) => (/^\d+\.\d+\.\d/.test(String(version)) ? String(version) : '≤0.8.0')
+
+/**
+ * Why a tab can't join the owner.
+ * @param {unknown} owner the version that it has sent
+ * @param {unknown} tab
+ */
+export const otherVersion = (owner, tab) =>
+  coded(
+    'otherVersion',
+    'that tab has another version of tabmq ({owner}, not {tab}): reload this tab, or else reload the other tab',
+    { owner: releaseOf(owner), tab: releaseOf(tab) },
+  )
 
 /**
  * Why a script can't work with the page.

@@ -12,7 +12,7 @@
 // The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one
 // in use in its first text, the hello. An end that names none speaks version 1. A page that joins a cluster also
 // exchanges the messages of tabs, so the hello of `--ui` has the package's version instead.
-import { KafkaJSConnectionError, PACKAGE_VERSION, TabmqOptionError, coded, codedOf } from '../base/index.js'
+import { KafkaJSConnectionError, PACKAGE_VERSION, TabmqOptionError, coded, codedOf, releaseOf } from '../base/index.js'
 import { webSocket } from '../platform/index.js'
 
 const HEAD_BYTES = 5
@@ -37,7 +37,8 @@ export const SUBPROTOCOL = `tabmq.${VERSION}`
 export const COMMAND_ENDED = coded('commandEnded', 'npx tabmq has ended')
 export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page: update tabmq, and start it again'
 const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
-const VERSIONS_DIFFER = 'this page has another version of tabmq than the command: reload the page, or use one version'
+const versionsDiffer = (/** @type {unknown} */ version) =>
+  `this page has tabmq ${PACKAGE_VERSION}, and the command ${releaseOf(version)}: reload the page, or use one version`
 
 /**
  * One connection inside a tunnel, with the part of a MessagePort's interface that its users need.
@@ -242,7 +243,7 @@ export async function dial(command, url, onMessage, onEnded) {
     /** @param {{ version?: unknown }} message */
     const onHello = (message) => {
       const { version = 1 } = message
-      if (command === 'ui' && version !== PACKAGE_VERSION) return tunnel.close(VERSIONS_DIFFER)
+      if (command === 'ui' && version !== PACKAGE_VERSION) return tunnel.close(versionsDiffer(version))
       if (command !== 'ui' && version !== VERSION) return tunnel.close(PAGE_IS_OLDER)
       clearTimeout(timer)
       isOpen = true

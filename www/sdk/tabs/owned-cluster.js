@@ -1,5 +1,5 @@
 // The parts that only the owner has: the brokers, the links with joined tabs, and the router of the queues.
-import { OTHER_VERSION, PACKAGE_VERSION } from '../base/index.js'
+import { PACKAGE_VERSION, otherVersion } from '../base/index.js'
 import { Cluster } from '../cluster/index.js'
 import { readSockets } from '../platform/index.js'
 import { AbandonedTransactions } from './abandoned-transactions.js'
@@ -170,7 +170,7 @@ export class OwnedCluster {
   answerSeek(message) {
     const { options, presence } = this.#tab
     if (this.guests && message.version !== PACKAGE_VERSION)
-      presence.say({ type: 'refused', to: message.tab, why: OTHER_VERSION.text })
+      presence.say({ type: 'refused', to: message.tab, why: otherVersion(PACKAGE_VERSION, message.version).text })
     else if (this.guests) this.guests.seek(message)
     else if (this.hold) {
       const exclusive = options.tabs === 'exclusive'

@@ -19,7 +19,6 @@
 import {
   KafkaJSConnectionError,
   KafkaJSNonRetriableError,
-  OTHER_VERSION,
   PACKAGE_VERSION,
   TabmqClusterInUseError,
   TabmqStartError,
@@ -27,6 +26,7 @@ import {
   because,
   coded,
   codedOf,
+  otherVersion,
 } from '../base/index.js'
 import {
   WorkerPool,
@@ -577,7 +577,7 @@ export class Ownership {
       presence: this.#presence,
       isBusy: () => this.#presence.isOwnerBusy(),
       welcomed: ({ version, epoch, known, unstoredSettings }) => {
-        if (version !== PACKAGE_VERSION) this.#failToJoin(OTHER_VERSION)
+        if (version !== PACKAGE_VERSION) this.#failToJoin(otherVersion(version, PACKAGE_VERSION))
         if (version !== PACKAGE_VERSION || epoch < this.#epoch) return false
         this.#epoch = epoch
         this.#options.brokers = undefined
@@ -675,7 +675,7 @@ export class Ownership {
     const owners = await this.#presence.owners()
     // The lock is free, so this tab or another one will get it.
     if (owners === null) return this.#waitForOwnership()
-    if (owners.length === 0) return this.#failToJoin(OTHER_VERSION)
+    if (owners.length === 0) return this.#failToJoin(otherVersion(undefined, PACKAGE_VERSION))
     const hold = await this.#takeLock(owner ?? owners[0]).catch(() => null)
     if (hold) this.#inherit(hold)
     else this.#waitForOwnership()
@@ -707,7 +707,8 @@ export class Ownership {
         break
       case 'met':
       case 'refused':
-        this.#search?.heard(message.version === PACKAGE_VERSION ? message : { type: 'refused', why: OTHER_VERSION })
+        if (message.version === PACKAGE_VERSION) this.#search?.heard(message)
+        else this.#search?.heard({ type: 'refused', why: otherVersion(message.version, PACKAGE_VERSION) })
         break
       case 'starting':
         this.#search?.heard(message)

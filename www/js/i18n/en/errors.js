@@ -273,7 +273,8 @@ export default {
     "The browser has deleted the data of cluster '{name}' while it was open: its site data was cleared, or a script has deleted its databases.",
   'error.inUse': "Cluster '{name}' is open in another tab, and {cause}.",
   'error.notShared': 'this one was asked not to share it',
-  'error.otherVersion': 'that tab has another version of tabmq: reload this tab, or else reload the other tab',
+  'error.otherVersion':
+    'that tab has another version of tabmq ({owner}, not {tab}): reload this tab, or else reload the other tab',
   'error.takenMeanwhile': 'Another tab has taken over the cluster in the meantime.',
   'error.noTab': "No tab is running the cluster '{name}' right now. Try again in a moment.",
   'error.closedHere': "The cluster '{name}' is closed in this tab. Reload the page.",
