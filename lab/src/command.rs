@@ -137,7 +137,7 @@ commands! {
         Consumer(Rc<ConsumerSpec>),
         Send { client: Name, key: Option<Name>, kind: Content = "plain" },
         Seek { client: Name, offset: Option<Count>, time: Option<Time> },
-        Interval { client: Name, ms: Interval },
+        Pace { client: Name, ms: Interval },
         KeepSending { client: Name },
         LoseAck { client: Name },
         CrashClient { client: Name },

@@ -400,7 +400,7 @@ impl Stage {
                     }
                 }
             }
-            Command::Interval { client, ms } => actor_named(actors, client)?.status.pace_ms = ms.0,
+            Command::Pace { client, ms } => actor_named(actors, client)?.status.pace_ms = ms.0,
             Command::KeepSending { client } => actor_named(actors, client)?.status.count = None,
             Command::LoseAck { client } => actor_named(actors, client)?.loses_ack = true,
             Command::CrashClient { client } => {

@@ -337,7 +337,7 @@ impl QueueSide {
         };
         match command {
             Command::Send { key, kind, .. } => client.send(id, key.clone(), *kind)?,
-            Command::Interval { ms, .. } => client.status.pace_ms = ms.0,
+            Command::Pace { ms, .. } => client.status.pace_ms = ms.0,
             Command::KeepSending { .. } => client.status.count = None,
             Command::CrashClient { .. } => client.change(&mut context, Process::Crashed)?,
             Command::StopClient { .. } => client.change(&mut context, Process::Stopping)?,
