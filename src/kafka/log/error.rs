@@ -6,18 +6,18 @@ use tabmq_protocol::batch::BatchError;
 /// Why an append was refused. Nothing of it was appended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum AppendError {
-    /// There was no batch at all. RetryStep: send one (`INVALID_RECORD`).
+    /// There was no batch at all. Remedy: send one (`INVALID_RECORD`).
     NoBatches,
-    /// A batch fails its checksum or is malformed. RetryStep: send it again (`CORRUPT_MESSAGE`).
+    /// A batch fails its checksum or is malformed. Remedy: send it again (`CORRUPT_MESSAGE`).
     CorruptBatch(BatchError),
-    /// A batch is larger than `max.message.bytes`. RetryStep: smaller batches (`MESSAGE_TOO_LARGE`).
+    /// A batch is larger than `max.message.bytes`. Remedy: smaller batches (`MESSAGE_TOO_LARGE`).
     RecordTooLarge {
         /// The batch's size in bytes.
         size: usize,
         /// The limit.
         max: usize,
     },
-    /// All batches together are larger than a segment may be. RetryStep: fewer batches
+    /// All batches together are larger than a segment may be. Remedy: fewer batches
     /// (`RECORD_LIST_TOO_LARGE`).
     RecordListTooLarge {
         /// Their size in bytes.
@@ -58,14 +58,14 @@ pub enum AppendError {
         /// The one that came.
         got: i32,
     },
-    /// Replicated batches do not continue the log. RetryStep: fetch again from the log end offset.
+    /// Replicated batches do not continue the log. Remedy: fetch again from the log end offset.
     OffsetsNotContiguous {
         /// The log end offset at that point.
         expected: Offset,
         /// The batch's base offset.
         got: Offset,
     },
-    /// A batch's leader epoch is below the log's latest. RetryStep: the owner must not append in an
+    /// A batch's leader epoch is below the log's latest. Remedy: the owner must not append in an
     /// epoch that is over.
     EpochWentBack {
         /// The log's latest epoch.
@@ -73,10 +73,10 @@ pub enum AppendError {
         /// The epoch that came.
         got: LeaderEpoch,
     },
-    /// A write failed, and storage has not confirmed the truncation that follows. RetryStep: try again
+    /// A write failed, and storage has not confirmed the truncation that follows. Remedy: try again
     /// later (`KAFKA_STORAGE_ERROR`).
     StorageFailed,
-    /// A truncation waits for bytes from storage. RetryStep: try again when `is_truncating` is false.
+    /// A truncation waits for bytes from storage. Remedy: try again when `is_truncating` is false.
     Truncating,
     /// The log was deleted.
     Deleted,

@@ -13,7 +13,7 @@ use crate::io::Chunk;
 use tabmq_base::types::Offset;
 use tabmq_protocol::batch::{self, BatchHeader};
 
-/// Storage is damaged: a chunk is missing or has changed. RetryStep: read it from another replica.
+/// Storage is damaged: a chunk is missing or has changed. Remedy: read it from another replica.
 /// Records after the damage can be read (`CORRUPT_MESSAGE`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Damaged {

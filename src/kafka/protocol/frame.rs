@@ -8,7 +8,7 @@ use bytes::{Buf, Bytes, BytesMut};
 /// A frame stays below this size, in bytes, unless it carries one larger batch.
 pub const FRAME_BYTES_MAX_DEFAULT: usize = 16 * 1024 * 1024;
 
-/// The peer does not send Kafka's frames, or one is too large. RetryStep: close the connection,
+/// The peer does not send Kafka's frames, or one is too large. Remedy: close the connection,
 /// because the beginning of the next frame is unknown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FrameError {

@@ -11,7 +11,7 @@ use super::{ErrorCode, StrBytes};
 /// Why a frame could not be decoded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DecodeError {
-    /// The API key is not served. RetryStep for a client: read ApiVersions first.
+    /// The API key is not served. Remedy for a client: read ApiVersions first.
     UnknownApi {
         /// The API key of the request.
         key: i16,
