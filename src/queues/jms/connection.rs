@@ -51,11 +51,6 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Call it after a reset has deleted all messages.
-    pub fn messages_deleted(&mut self, context: &mut Context) {
-        self.client.free_prefetch(context);
-    }
-
     /// A new connection. `name` has the form `127.0.0.1:50000 -> 127.0.0.1:61613`.
     pub fn new(now: Instant, id: ConnectionId, name: String, wire: Box<dyn Wire>) -> Self {
         let link = Link::new(now, HANDSHAKE_TIMEOUT);
@@ -68,6 +63,11 @@ impl Connection {
             answer_bytes: 0,
             has_received: false,
         }
+    }
+
+    /// Call it after a reset has deleted all messages.
+    pub fn messages_deleted(&mut self, context: &mut Context) {
+        self.client.free_prefetch(context);
     }
 
     /// Lets only these users log in. Call it before `receive`.

@@ -8,9 +8,8 @@ use tabmq_queue_server::{Input, Output, Server, State};
 use tabmq_sim::{ClientNotification, ConnectedClient, ToClient, World};
 
 /// Adapts a queue server to the `Client` trait, so that `ConnectedClient` can connect it with
-/// the brokers.
-/// One call carries all inputs of a turn, and each output that is not for a broker becomes an
-/// event.
+/// the brokers. One call carries all inputs of a turn, and each output that is not for a broker
+/// becomes an event.
 #[derive(Clone)]
 struct AsClient {
     server: Server,
