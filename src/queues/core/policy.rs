@@ -138,7 +138,7 @@ impl Policy {
         }
         Err(ErrorKind::PreconditionFailed.because(format!(
             "the pattern '{:.255}' takes too many steps for the names of the queues and exchanges. Avoid nested \
-             repetitions such as (a+)+",
+             repetitions such as (a+)+, and very large patterns",
             self.pattern()
         )))
     }

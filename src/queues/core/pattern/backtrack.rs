@@ -1,6 +1,7 @@
 //! A backtracking matcher whose time is bounded. It notes each place that it visits, which is an
-//! instruction and a byte offset in the name. The first visit of a place is free, and most
-//! expressions need no second one. Each further visit is a step, and a search has a limit of steps.
+//! instruction and a byte offset in the name. Most expressions visit no place twice. Each further
+//! visit is a step, and a search has a limit of steps. The first visits of one search are bounded
+//! by the sizes, so they count only towards the limit of a list of names.
 
 use std::ops::Range;
 
@@ -13,6 +14,10 @@ const STEPS_MAX: usize = 250_000;
 const SIZE_MAX: usize = 65_536;
 /// The most words in the table of visits. Any expression fits with a name of 255 bytes.
 const VISITS_MAX: usize = 8 * SIZE_MAX;
+/// So many first visits count as one step of a list.
+const FIRST_VISITS_PER_STEP: usize = 64;
+/// The most branches and slots that a failure can return to, which bounds a search's memory.
+const STACK_MAX: usize = 250_000;
 const UNSET: usize = usize::MAX;
 
 /// One instruction of a compiled expression.
@@ -82,7 +87,7 @@ impl Program {
         Ok(program)
     }
 
-    /// True if the expression is found in this name. It adds the steps that it takes to `steps`.
+    /// True if the expression is found in this name. It adds its work to the `steps` of a list.
     pub fn search(&self, name: &str, steps: &mut usize) -> Result<bool, StepLimitReached> {
         let row_words = name.len() / 64 + 1;
         let words = self.instructions.len().saturating_mul(row_words);
@@ -97,6 +102,8 @@ impl Program {
             stack: Vec::new(),
             visits: vec![Visits::default(); words],
             row_words,
+            // Clearing the table is work too.
+            first_visits: words / 8,
             steps: 0,
             limit: self.limit(name.len()),
         };
@@ -105,7 +112,7 @@ impl Program {
         let found = (0..=last_start)
             .filter(|start| name.is_char_boundary(*start))
             .find_map(|start| search.run(0, start, Goal::Any).transpose());
-        *steps += search.steps;
+        *steps += search.steps + search.first_visits / FIRST_VISITS_PER_STEP;
         Ok(found.transpose()?.is_some())
     }
 
@@ -275,7 +282,7 @@ fn is_anchored(node: &Node) -> bool {
 fn widths(node: &Node) -> (usize, usize) {
     match node {
         Node::Class(_) => (1, 1),
-        Node::Anchor(_) | Node::Look { .. } => (0, 0),
+        Node::Anchor(_) | Node::Look { .. } | Node::Repeat { max: Some(0), .. } => (0, 0),
         Node::Reference { .. } => (0, usize::MAX),
         Node::Capture(_, node) | Node::Atomic(node) => widths(node),
         Node::Sequence(nodes) => nodes.iter().map(widths).fold((0, 0), |a, b| {
@@ -328,6 +335,7 @@ struct Search<'a> {
     /// A row of `row_words` for each instruction.
     visits: Vec<Visits>,
     row_words: usize,
+    first_visits: usize,
     steps: usize,
     limit: usize,
 }
@@ -363,7 +371,7 @@ impl Search<'_> {
         }
     }
 
-    /// Notes the visit of a place, and counts a repeated one. False if the place is skipped.
+    /// Notes and counts the visit of a place. False if the place is skipped.
     fn visit(
         &mut self,
         instruction: usize,
@@ -376,16 +384,19 @@ impl Search<'_> {
             return Ok(false);
         }
 
-        if visits.ever & bit != 0 {
-            self.steps += match self.program.instructions[instruction] {
-                Instruction::Class(class) => self.program.classes[class].cost(),
-                _ => 1,
-            };
+        let cost = match self.program.instructions[instruction] {
+            Instruction::Class(class) => self.program.classes[class].cost(),
+            _ => 1,
+        };
+        if visits.ever & bit == 0 {
+            self.first_visits += cost;
+        } else {
+            self.steps += cost;
         }
         visits.ever |= bit;
         visits.tried |= bit;
 
-        if self.steps > self.limit {
+        if self.steps > self.limit || self.stack.len() > STACK_MAX {
             return Err(StepLimitReached);
         }
         Ok(true)

@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn an_expression_without_repeated_work_takes_no_steps_at_any_size() {
+    fn an_expression_without_repeated_work_is_matched_at_any_size() {
         let names = Vec::from_iter((0..1500).map(|n| format!(r"service-{n}\.events"))).join("|");
         let long = "service-1499.".repeat(20)[..235].to_owned();
         let listed = long.clone() + "-service-1499.events";
@@ -198,10 +198,32 @@ mod tests {
             (r"^(.*)*(.*)*dlq$".into(), &listed, false),
             (r"^((?!dlq).)*$".into(), &listed, true),
         ] {
-            let mut steps = 0;
-            let is_match = Pattern::new(&text).unwrap().search(name, &mut steps);
-            assert_eq!((is_match, steps), (expected, 0), "{text:.40}");
+            let pattern = Pattern::new(&text).unwrap();
+            let outcome = (pattern.matches(name), pattern.take_given_up());
+            assert_eq!(outcome, (expected, false), "{text:.40}");
         }
+    }
+
+    #[test]
+    fn work_that_is_not_repeated_counts_towards_the_limit_of_a_list() {
+        let name = "orders.eu.created.v1";
+        let names = Vec::from_iter((0..1500).map(|n| format!(r"orders\.{n}"))).join("|");
+        for (text, fits_any_list) in [
+            (format!("^({names})$"), true),
+            ("(.?){15000}!".into(), false),
+            (format!("[{}]", r"\W".repeat(30_000)) + "!", false),
+        ] {
+            let mut steps = 0;
+            assert!(!Pattern::new(&text).unwrap().search(name, &mut steps));
+            let allowed = LIST_STEPS_PER_BYTE * name.len();
+            assert_eq!(steps <= allowed, fits_any_list, "{text:.20}: {steps}");
+        }
+    }
+
+    #[test]
+    fn a_search_gives_up_before_its_branches_fill_the_memory() {
+        let pattern = Pattern::new("((){0,30000}.)*!").unwrap();
+        assert!(!pattern.matches(&"q".repeat(255)) && pattern.take_given_up());
     }
 
     #[test]

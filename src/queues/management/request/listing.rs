@@ -107,7 +107,7 @@ fn search(names: &[&str], wanted: &str, is_regex: bool) -> Reply<Vec<bool>> {
         return Ok(vec![false; names.len()]);
     };
     pattern.matches_each(names).filter(|_| !pattern.take_given_up()).ok_or_else(|| {
-        bad_request("the expression in 'name' takes too many steps. Avoid nested repetitions such as (a+)+")
+        bad_request("the expression in 'name' takes too many steps. Avoid nested repetitions such as (a+)+, and very large patterns")
     })
 }
 
