@@ -28,7 +28,8 @@ async function tabsOf(t) {
 
 test("tabs of two versions refuse each other, and the manual's sample takes over", LIMIT, async (t) => {
   const openTab = await tabsOf(t)
-  const [old, next] = [await openTab(), await openTab()]
+  const old = await openTab()
+  const next = await openTab()
   await old.evaluate(async () => {
     const { createCluster } = await import(String('/sdk/index.js'))
     const cluster = await createCluster({ name: 'shop', topics: ['orders'] })
