@@ -130,7 +130,7 @@ test('a file that lacks a part, or differs from its manifest, is refused, also i
   const { cluster, before, files, changed } = await saved(t)
   const asVersion2 = (manifest) => {
     manifest.version = 2
-    for (const field of ['positions', 'missing']) delete manifest[field]
+    for (const field of ['positions', 'missing', 'jobFiles']) delete manifest[field]
     for (const field of ['inherited', 'discarded']) delete manifest.topics[0][field]
     manifest.topics[0].partitions = manifest.topics[0].partitions.map(({ start, end }) => ({ start, end }))
     for (const group of manifest.groups) delete group.metadata

@@ -14,7 +14,6 @@
 //
 // Version 4 also has "positions": [{ "queue": 7, "topic": "orders", "partition": 0, "offset": 7 }] (positions.js).
 // Versions 5 and 6 have the same fields, and a journal of queues that may have version 2 or 3.
-// Unless records are missing, salvage writes version 6, or 3 without a journal, which more releases read.
 //
 // Version 7 also has "missing": [{ "topic": "orders", "partition": 0, "from": 5, "to": 7 }], the offsets that the cluster had
 // lost to damage. Each topic also has "inherited" (inherited-configs.js) and "discarded": the paths of files that were already
@@ -22,7 +21,7 @@
 // the compacted topics whose export took longer than their delete.retention.ms. Salvage adds "salvaged": true.
 //
 // Version 8 also has "jobFiles": [{ "name": "uploads", "id": "photo-7", "token": "…", "bytes": 3000000 }], whose bytes are in
-// job-files/0 and so on (job-files.js). A snapshot without such files has an earlier version.
+// job-files/0 and so on (job-files.js).
 //
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
@@ -55,10 +54,8 @@ const FIELDS = [
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
 export function written({ positions, jobFiles = [], ...rest }) {
-  const hasQueues = rest.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
-  const version = jobFiles.length > 0 ? VERSION : rest.missing ? 7 : hasQueues ? 6 : 3
-  const fields = { version, ...rest, ...(version > 3 && { positions }), ...(version > 7 && { jobFiles }) }
-  const bytes = new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...fields }, null, 2))
+  const fields = { format: FORMAT, version: VERSION, ...rest, positions, jobFiles }
+  const bytes = new TextEncoder().encode(JSON.stringify(fields, null, 2))
   parseManifest(bytes)
   return { [MANIFEST]: bytes }
 }

@@ -150,7 +150,6 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
  * @param {{ topic: string, partition: number, from: number, to?: number | null }[]} holes
  */
 function manifestOf(contents, holes) {
-  if (holes.length === 0 && !contents.jobFiles?.length) return written(contents)
   const topics = contents.topics.map((topic) => ({ ...topic, inherited: {}, discarded: [] }))
   const missing = holes.map(({ topic, partition, from, to = null }) => ({ topic, partition, from, to }))
   try {
