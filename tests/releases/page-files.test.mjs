@@ -23,7 +23,7 @@ const UNRELEASED = {
   'script.link 5': (known) => known.get('script.link 1'),
   'scenario.link 6': (known) => known.get('scenario.link 4'),
   'setup.json 6': (known) => known.get('setup.json 4'),
-  'tabmq.lesson.acks-1 1.2': (known) => known.get('tabmq.lesson.acks-1 1.1').filter((part) => !part.includes('goals')),
+  'snapshot 8': (known) => [...known.get('snapshot 7'), '.jobFiles:list'],
 }
 
 /**

@@ -11,7 +11,7 @@ export const THEMES = ['auto', 'light', 'dark']
  * name, and under `<name>.<id>`. A missing version is 1.
  * @type {Record<string, number>}
  */
-export const VERSIONS = { all: 1, lesson: 2, draft: NEWEST_VERSION }
+export const VERSIONS = { all: 1, lesson: 1, draft: NEWEST_VERSION }
 
 /** What is not in localStorage, because it has refused or has a newer value. Lost on a reload. @type {Map<string, string>} */
 const refused = new Map()

@@ -109,6 +109,8 @@ export const isDone = (id) => progressOf(id).verdicts.length > 0
  * @param {string} id
  * @param {Progress} progress
  */
-export function keepProgress(id, progress) {
-  if (LESSONS.includes(id)) store(`lesson.${id}`, JSON.stringify({ version: VERSIONS.lesson, ...progress }))
+export function keepProgress(id, { predictions, verdicts }) {
+  if (!LESSONS.includes(id)) return
+  // Nothing reads `goals`, but the stored format has it.
+  store(`lesson.${id}`, JSON.stringify({ version: VERSIONS.lesson, predictions, goals: [], verdicts }))
 }
