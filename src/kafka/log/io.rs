@@ -203,7 +203,7 @@ pub enum IoResult {
 /// Why an operation failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IoError {
-    /// The quota is used up (`QuotaExceededError`). RetryStep: free space.
+    /// The quota is used up (`QuotaExceededError`). Remedy: free space.
     QuotaExceeded,
     /// An earlier write of this log failed; truncate first.
     Poisoned,
