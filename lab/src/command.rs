@@ -228,7 +228,7 @@ impl Command {
         match self {
             Send { client, .. }
             | Seek { client, .. }
-            | Interval { client, .. }
+            | Pace { client, .. }
             | KeepSending { client }
             | LoseAck { client }
             | CrashClient { client }
