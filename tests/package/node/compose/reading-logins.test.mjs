@@ -15,6 +15,7 @@ function mounting(t, files, service = { image: 'apache/activemq-classic' }) {
 }
 
 const withUsers = (users) => `<?xml version="1.0"?>\r\n<broker>\r\n${users}\r\n</broker>`
+const inLatin1 = (xml) => xml.replace('?>', ' encoding="ISO-8859-1"?>')
 const user = (name, password) => `<authenticationUser username="${name}" password="${password}"/>`
 
 test("activemq.xml's passwords are read as XML defines them, in UTF-8 and UTF-16", (t) => {
@@ -33,6 +34,41 @@ test("activemq.xml's passwords are read as XML defines them, in UTF-8 and UTF-16
   }
 })
 
+test('a login is found in any mounted XML file, and beside unusual text', { timeout: 20_000 }, (t) => {
+  for (const files of [
+    { 'activemq.xml': inLatin1(withUsers(`<!-- é --><${'a'.repeat(200_000)}/>${user('a', 'p')}`)) },
+    {
+      'activemq.xml': '<beans><import resource="login.xml"/><broker plugins="#login"/></beans>',
+      'login.xml': '<beans><amq:jaasAuthenticationPlugin id="login"/></beans>',
+      'users.properties': 'a=p',
+    },
+  ])
+    assert.deepEqual(mounting(t, files).queueServices[0].users, { a: 'p' })
+})
+
+test('only the connectors of the XML get a port, which is the usual one in place of a variable', (t) => {
+  const service = { image: 'apache/activemq-classic', ports: ['61616', '61613'] }
+  for (const [uris, addresses] of /** @type {[string[], object][]} */ ([
+    [['tcp://0.0.0.0:61616', 'vm://0'], [{ openwire: [''] }]],
+    [['tcp://127.0.0.1:${port}'], [{ openwire: ['127.0.0.1'] }]],
+    [['stomp://0.0.0.0:${port}'], [{ stomp: [''] }]],
+    [['stomp://0.0.0.0:61616', 'tcp://0.0.0.0:${port}'], [{ stomp: [''] }]],
+    [['${uri}'], []],
+  ])) {
+    const acceptors = uris.map((uri) => `<acceptor name="a">${uri}</acceptor>`).join('')
+    const files = {
+      'broker.xml': '<core><xi:include href="a.xml"/></core>',
+      'a.xml': `<acceptors>${acceptors}</acceptors>`,
+    }
+    const [{ ports }] = mounting(t, files, service).queueServices
+    assert.deepEqual(
+      ports.map((port) => port.addresses),
+      addresses,
+      uris.join(),
+    )
+  }
+})
+
 test("users.properties has Java's escapes, separators and continued lines", (t) => {
   const [service] = mounting(t, {
     'activemq.xml': withUsers('<jaasAuthenticationPlugin/>'),
@@ -40,6 +76,7 @@ test("users.properties has Java's escapes, separators and continued lines", (t) 
   }).queueServices
 
   assert.deepEqual(service.users, { a: 'p\\qé', b: 'two', 'c:d': 'xy' })
+  assert.throws(() => mounting(t, { 'artemis-users.properties': 'a=p\\users' }), /users\.properties has \\u without/)
 })
 
 test("an XML file that can't be parsed closes the ports, and the warning has no password", (t) => {
@@ -51,6 +88,8 @@ test("an XML file that can't be parsed closes the ports, and the warning has no 
     ['<a>'.repeat(100_000), /can't be read/],
     [Buffer.from(withUsers(user('a', 'sécret')), 'latin1'), /line 3 is not UTF-8\. Save/],
     [Buffer.from(withUsers(user('a', 'secret')), 'utf16le'), /without a byte order mark\. Save/],
+    [inLatin1(withUsers(user('a', 'sécret'))), /declares ISO-8859-1/],
+    ['<!DOCTYPE broker [<!ATTLIST authenticationUser password CDATA "secret">]><broker/>', /DOCTYPE/],
   ])) {
     const plan = mounting(t, { 'activemq.xml': contents })
     const [service] = plan.queueServices

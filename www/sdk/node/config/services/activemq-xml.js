@@ -1,6 +1,6 @@
 // The mounted files of an ActiveMQ Classic or Artemis service, and the elements of its XML.
 import { posix } from 'node:path'
-import { XmlElement, XmlText, parseXml } from '@rgrove/parse-xml'
+import { XmlDeclaration, XmlDocumentType, XmlElement, XmlText, parseXml } from '@rgrove/parse-xml'
 
 /**
  * @typedef {import('../compose/service.js').Service} Service
@@ -12,7 +12,8 @@ import { XmlElement, XmlText, parseXml } from '@rgrove/parse-xml'
  */
 
 /** A file without any of these, such as jetty.xml, does not configure the broker. */
-const BROKER_TAGS = /^(broker|core|transportConnectors?|authenticationUser)$/
+const BROKER_TAGS =
+  /^(broker|core|transportConnectors?|acceptor|authenticationUser|security-enabled|shiroPlugin)$|AuthenticationPlugin$/
 
 /**
  * The paths in the container of the mounted files that match.
@@ -36,8 +37,7 @@ export function xmlOf(service) {
   const failures = []
   const elements = mountedPaths(service, /\.xml$/).flatMap((path) => {
     try {
-      const ofFile = elementsBelow(parseXml(service.files.read(path) ?? ''), [])
-      return ofFile.some(({ tag }) => BROKER_TAGS.test(tag)) ? ofFile : []
+      return brokerElements(service.files.read(path) ?? '')
     } catch (error) {
       // The parser's message quotes the file, which has passwords.
       const cause = error.name === 'XmlError' ? `line ${error.line} is not well-formed XML` : error.message
@@ -49,6 +49,25 @@ export function xmlOf(service) {
 }
 
 /**
+ * Returns none for a file that does not configure the broker. Throws if ActiveMQ would read other values.
+ * @param {string} text
+ */
+function brokerElements(text) {
+  const document = parseXml(text, { preserveXmlDeclaration: true, preserveDocumentType: true })
+  const elements = elementsBelow(document, [])
+  if (!elements.some(({ tag }) => BROKER_TAGS.test(tag))) return []
+
+  const isAscii = elements.every(({ attributes }) => /^\p{ASCII}*$/u.test(Object.values(attributes).join()))
+  for (const node of document.children) {
+    if (node instanceof XmlDeclaration && !isAscii && !/^utf-/i.test(node.encoding ?? 'utf-8'))
+      throw new Error(`it declares ${node.encoding}. Declare UTF-8`)
+    if (node instanceof XmlDocumentType && node.internalSubset?.includes('<!ATTLIST'))
+      throw new Error('its DOCTYPE declares attributes')
+  }
+  return elements
+}
+
+/**
  * @param {import('@rgrove/parse-xml').XmlDocument | XmlElement} parent
  * @param {Element[]} found gets the elements
  */
@@ -56,7 +75,7 @@ function elementsBelow(parent, found) {
   for (const child of parent.children) {
     if (!(child instanceof XmlElement)) continue
     const text = child.children.map((node) => (node instanceof XmlText ? node.text : '')).join('')
-    found.push({ tag: child.name.replace(/.*:/, ''), attributes: child.attributes, text })
+    found.push({ tag: child.name.slice(child.name.indexOf(':') + 1), attributes: child.attributes, text })
     elementsBelow(child, found)
   }
   return found

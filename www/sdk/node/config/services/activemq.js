@@ -33,8 +33,11 @@ const SCHEMES = {
   ws: 'stompWs',
   wss: 'stompWs',
 }
-/** A connector's scheme, address and port. */
-const URI = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/
+/** @type {Record<string, number>} */
+const USUAL_PORTS = { openwire: 61616, stomp: 61613, stompWs: 61614, activemqAmqp: 5672 }
+const IMAGE_URIS = ['tcp://:61616', 'stomp://:61613', 'ws://:61614', 'amqp://:5672']
+/** A connector's scheme, its address, and its port unless that is a variable. */
+const URI = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(?:(\d{1,5})\b|\$\{)/
 /** The variables for a user and its password in the common images. */
 const LOGINS = [
   ['ACTIVEMQ_CONNECTION_USER', 'ACTIVEMQ_CONNECTION_PASSWORD'],
@@ -107,15 +110,11 @@ function connectorsIn(xml) {
     ...withTag(xml, 'acceptor').map(({ text }) => text.trim()),
   ]
   const hasTls = (/** @type {string} */ uri) => /^[\w+]*(ssl|wss)|sslEnabled=true/.test(uri)
-  // The usual ports stand in for those that the XML doesn't name, but must not offer a way around TLS.
-  const namesPorts = uris.length > 0 && uris.every((uri) => URI.test(uri))
-  const defaultUris = namesPorts || uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
-  // A file may keep all its connectors local, so it gets none for AMQP that it doesn't list.
-  if (uris.length === 0) defaultUris.push('amqp://:5672')
+  const hasAnyTls = uris.some(hasTls)
 
   /** @type {Map<number, import('./queue-service.js').ServicePort>} */
   const served = new Map()
-  for (const uri of [...defaultUris, ...uris]) {
+  for (const uri of uris.length > 0 ? uris : IMAGE_URIS) {
     const [, scheme, address, port] = URI.exec(uri) ?? []
     const [, protocols = 'OPENWIRE'] = /protocols=([\w,]+)/.exec(uri) ?? []
     if (!Object.hasOwn(SCHEMES, scheme) || !/OPENWIRE|STOMP|AMQP/.test(protocols)) continue
@@ -126,7 +125,9 @@ function connectorsIn(xml) {
       : protocols.includes('STOMP')
         ? 'stomp'
         : 'activemqAmqp'
-    served.set(Number(port), { kind, address, secure: hasTls(uri) ? { unmet } : undefined })
+    // The usual port stands in for a variable, but takes no connector's place and offers no way around TLS.
+    if (!port && (hasAnyTls || served.has(USUAL_PORTS[kind]))) continue
+    served.set(Number(port ?? USUAL_PORTS[kind]), { kind, address, secure: hasTls(uri) ? { unmet } : undefined })
   }
   return served
 }
@@ -169,7 +170,7 @@ function usersOf(service, xml) {
     env.has(`${variable}_FILE`) ? (files.read(env.get(`${variable}_FILE`) ?? '')?.trim() ?? '') : env.get(variable)
   const userFiles = [...artemisUserFiles, ...(hasJaas ? read(/\/users\.properties$/) : [])]
   const logins = [
-    ...userFiles.flatMap((text) => Object.entries(new Properties(text).toObject())),
+    ...userFiles.flatMap(loginsIn),
     ...LOGINS.map((variables) => variables.map(valueOf)),
     ...withTag(xml, 'authenticationUser').map(({ attributes }) => [attributes.username, attributes.password]),
   ]
@@ -187,4 +188,14 @@ function usersOf(service, xml) {
   return loginSetting
     ? { doubt: `its ${loginSetting} asks for a login, but tabmq finds no user with a readable password` }
     : {}
+}
+
+/** @param {string} text of a users.properties */
+function loginsIn(text) {
+  try {
+    return Object.entries(new Properties(text).toObject())
+  } catch (cause) {
+    // The parser's message quotes the password.
+    throw new Error('a mounted users.properties has \\u without four hex digits. Write a backslash as \\\\', { cause })
+  }
 }
