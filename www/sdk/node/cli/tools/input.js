@@ -13,7 +13,7 @@ const LONG_BYTES = 1 << 16
 const NOTES_MAX = 20
 
 /**
- * Warns about the line that is being parsed.
+ * Warns about one line.
  * @typedef {(sentence: string) => void} Note
  */
 
@@ -57,11 +57,11 @@ export async function sendLines(parse, send, linesMax, isJson, keepsMark) {
   }
 
   const warnings = new Set()
-  /** @type {Note} */
-  function note(sentence) {
+  /** @type {(lineNumber: number) => Note} */
+  const noteFor = (lineNumber) => (sentence) => {
     if (warnings.size > NOTES_MAX || warnings.has(sentence)) return
     if (warnings.add(sentence).size > NOTES_MAX) warn('further warnings about lines are left out')
-    else warn(`Line ${sentCount + unsent.length + 1}, and maybe later ones: ${sentence}`)
+    else warn(`Line ${lineNumber}, and maybe later ones: ${sentence}`)
   }
   const prompt = () => process.stdin.isTTY && process.stderr.write('>')
 
@@ -72,7 +72,7 @@ export async function sendLines(parse, send, linesMax, isJson, keepsMark) {
     for (const line of lines) {
       try {
         if (line.length > LINE_BYTES_MAX) throw new Error(`it has more than ${LINE_BYTES_MAX} bytes`)
-        unsent.push(isJson && line.every(isSpace) ? null : parse(line, note))
+        unsent.push(isJson && line.every(isSpace) ? null : parse(line, noteFor(sentCount + unsent.length + 1)))
       } catch (error) {
         await flush()
         throw failure(`Line ${sentCount + 1} is invalid`, error)
