@@ -14,26 +14,34 @@ const BASE = 'https://registry.invalid/'
 const CHOICES = ['anyOf', 'oneOf', 'contains']
 
 /**
- * The validator does not know draft 6, to which draft 7 only adds keywords.
- * @param {string} text
+ * The drafts by a part of their `$schema`, which generators spell in many ways. Draft 7 only adds keywords to draft 6.
+ * @type {[RegExp, import('@cfworker/json-schema').SchemaDraft][]}
  */
-function parseSchema(text) {
-  const schema = JSON.parse(text)
-  if (typeof schema.$schema === 'string') schema.$schema = schema.$schema.replace('/draft-06/', '/draft-07/')
-  return schema
-}
+const DRAFTS = [
+  [/draft-04/, '4'],
+  [/draft-0[67]/, '7'],
+  [/2019-09/, '2019-09'],
+  [/2020-12/, '2020-12'],
+]
 
 /**
  * @param {string} text
  * @param {string[]} imports
  */
 function validatorOf(text, imports) {
-  const schema = parseSchema(text)
-  // This draft has both the tuples of earlier ones and the keywords beside `$ref` of later ones.
-  const validator = new Validator(schema, { defaultDraft: '2019-09', retrievalURI: BASE })
+  const documents = [text, ...imports.filter((_, at) => at % 2)].map((each) => JSON.parse(each))
+  const named = documents.map(({ $schema }) => DRAFTS.find(([name]) => name.test($schema))?.[1])
+  // The validator takes one draft for all documents, and refuses one that keeps another `$schema`. 2019-09 has both the
+  // tuples of earlier drafts and the keywords beside `$ref` of later ones.
+  const defaultDraft = named.find(Boolean) ?? '2019-09'
+  for (const [at, document] of documents.entries())
+    if ((named[at] ?? defaultDraft) === defaultDraft) delete document.$schema
+
+  const [schema, ...imported] = documents
+  const validator = new Validator(schema, { defaultDraft, retrievalURI: BASE })
   const base = new URL(schema.$id ?? '', BASE)
-  for (let at = 0; at < imports.length; at += 2)
-    validator.addSchema(parseSchema(imports[at + 1]), { retrievalURI: new URL(imports[at], base).href })
+  for (const [at, document] of imported.entries())
+    validator.addSchema(document, { retrievalURI: new URL(imports[2 * at], base).href })
   return validator
 }
 

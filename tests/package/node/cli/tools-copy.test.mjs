@@ -251,7 +251,7 @@ test('a value is checked by the draft and the references of its JSON Schema, and
 
   const draft = (name) => `http://json-schema.org/draft-${name}/schema#`
   const besideRef = { $ref: '#/$defs/any', required: ['id'], $defs: { any: { type: 'object' } } }
-  await register('part', '{"required":["id"]}', 'JSON')
+  await register('part', JSON.stringify({ $schema: draft('07'), required: ['id'] }), 'JSON')
   const references = [{ name: 'part.json', subject: 'part', version: 1 }]
   const missing = /breaks its JSON Schema: .*property "id"/
 
@@ -260,6 +260,8 @@ test('a value is checked by the draft and the references of its JSON Schema, and
     ['unnamed', besideRef, missing],
     ['seven', { $schema: draft('07'), ...besideRef }, /^$/],
     ['six', { $schema: draft('06'), required: ['id'] }, missing],
+    ['latest', { $schema: 'http://json-schema.org/schema#', required: ['id'] }, missing],
+    ['http', { $schema: 'http://json-schema.org/draft/2020-12/schema#', required: ['id'] }, missing],
     ['imports', { $ref: 'part.json' }, missing],
     ['remote', { $ref: `http://127.0.0.1:${port}/a.json` }, /not checked .*Unresolved \$ref/],
     ['cycle', { not: { $ref: '#' } }, /not checked .*cycle/],
