@@ -1,11 +1,11 @@
 // Installs tools ahead of their use: `node scripts/setup.mjs NAME...`. It is silent if none is missing.
 import { PACKAGES, chromium, firefox } from './lib/browsers.mjs'
-import { Failure, find } from './lib/env.mjs'
+import { Failure, find, say } from './lib/env.mjs'
 import { npmPackages } from './lib/npm.mjs'
 import { main } from './lib/processes.mjs'
 import { rust, rustLinters } from './lib/rust.mjs'
 import { systemPackages } from './lib/system.mjs'
-import { SHELLCHECK, bindgen, geckodriver, kcat, shellcheck, testRunner, trunk, wasmPack } from './lib/tools.mjs'
+import { SHELLCHECK, bindgen, geckodriver, kcat, ruff, shellcheck, testRunner, trunk, wasmPack } from './lib/tools.mjs'
 
 const WINE = {
   name: 'Wine with MinGW',
@@ -22,6 +22,8 @@ async function more() {
   await rust()
   await system()
   for (const install of [rustLinters, npmPackages, chromium, bindgen, testRunner, firefox, trunk]) await install()
+  // The tests list its lints as skipped.
+  await ruff().catch((error) => say(error.message))
 }
 
 /** @type {Record<string, () => Promise<unknown>>} */
@@ -32,6 +34,7 @@ const INSTALLS = {
   chromium,
   geckodriver,
   kcat,
+  ruff,
   shellcheck,
   trunk,
   'wasm-pack': wasmPack,

@@ -9,7 +9,7 @@ import { npmPackages } from './npm.mjs'
 import { run, runQuietly } from './processes.mjs'
 import { rustLinters } from './rust.mjs'
 import { systemPackages } from './system.mjs'
-import { kcat, shellcheck, testRunner, trunk, wasmPack } from './tools.mjs'
+import { kcat, ruff, shellcheck, testRunner, trunk, wasmPack } from './tools.mjs'
 
 /** The wasm that `npm test` runs. With `release`, it also runs all Rust tests, and the tier `ci` can use its build. */
 export const PROFILE = process.env.TABMQ_TEST_PROFILE || 'quick'
@@ -86,12 +86,15 @@ export const STEPS = {
   },
   /** Lints of the JavaScript and the scripts. */
   async js() {
-    await Promise.all([shellcheck(), npmPackages()])
+    await npmPackages()
+    await node('node_modules/eslint/bin/eslint.js', '.')
+    await node('node_modules/knip/bin/knip.js', '--no-progress', '--no-config-hints')
+
+    // It comes last, because the user may have to install it.
+    await shellcheck()
     // kafka-tools.sh is older than this check.
     const scripts = filesIn('scripts/unix').filter((name) => name !== 'kafka-tools.sh')
     await run(['shellcheck', '-x', '../../.ci/run', ...scripts], { cwd: join(ROOT, 'scripts/unix') })
-    await node('node_modules/eslint/bin/eslint.js', '.')
-    await node('node_modules/knip/bin/knip.js', '--no-progress', '--no-config-hints')
   },
   async types() {
     await npmPackages()
@@ -105,7 +108,8 @@ export const STEPS = {
     for (const project of projects) await node('node_modules/typescript/bin/tsc', '--project', project)
   },
   async python() {
-    if (find('ruff')) await run(['ruff', 'check', '--quiet', '--no-cache', '--config', 'ruff.toml', '.'])
+    const linter = await ruff().catch((error) => say(error.message))
+    if (linter) await run([linter, 'check', '--quiet', '--no-cache', '--config', 'ruff.toml', '.'])
     else skip('the lints of Python (ruff is missing)')
   },
   go: async () => (find('go') ? run(['scripts/unix/go-vet.sh']) : skip('the lints of Go (go is missing)')),

@@ -1,11 +1,11 @@
 // Installs the tools that are no npm packages. wasm-bindgen and geckodriver are downloaded if that is possible, and
 // otherwise compiled.
-import { mkdir } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { downloadPrograms } from './download.mjs'
-import { BIN, CACHE, EXE, Failure, find, findAll, say, versionOf } from './env.mjs'
+import { BIN, CACHE, EXE, Failure, ROOT, find, findAll, outputOf, say, versionOf } from './env.mjs'
 import { locked, move, remove } from './files.mjs'
-import { run } from './processes.mjs'
+import { run, runQuietly } from './processes.mjs'
 import { RELEASES } from './releases.mjs'
 import { systemPackages } from './system.mjs'
 
@@ -120,6 +120,22 @@ export const wasmPack = () => crate('wasm-pack', '0.14.0')
 export function geckodriver() {
   const { name, version } = RELEASES.geckodriver
   return install([name], version, [fromGitHub(RELEASES.geckodriver), fromCrates(name, version, [])])
+}
+
+const PIP = ['python3', '-m', 'pip']
+
+export async function ruff() {
+  const [, version] = /^required-version = "==(.+)"/m.exec(await readFile(join(ROOT, 'ruff.toml'), 'utf8')) ?? []
+  async function fromPyPI() {
+    const folder = join(CACHE, 'pip')
+    await systemPackages({ name: 'pip', isInstalled: () => outputOf([...PIP, '--version']), apt: 'python3-pip' })
+    await runQuietly([...PIP, 'install', '--only-binary=:all:', '--upgrade', '--target', folder, `ruff==${version}`], {
+      what: 'installing ruff',
+    })
+    await move(join(folder, 'bin', `ruff${EXE}`), join(BIN, `ruff${EXE}`))
+    await remove(folder)
+  }
+  return install(['ruff'], version, [fromPyPI])
 }
 
 /** @type {import('./system.mjs').Package} */
