@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { serialize } from '@ungap/structured-clone'
 import { WebSocket, WebSocketServer } from 'ws'
 import { joinCluster } from '../../../dist/sdk/node.js'
+import { PACKAGE_VERSION } from '../../../www/sdk/base/versions.js'
 import { defer, open, until } from '../../support/node.mjs'
 
 test('a program that has joined a cluster produces, consumes, kills brokers, and learns when the cluster ends', async (t) => {
@@ -61,7 +62,7 @@ test('joinCluster closes its connection when the process does not answer', async
   t.mock.timers.enable({ apis: ['setTimeout'] })
   const joining = joinCluster(`http://127.0.0.1:${/** @type {any} */ (server.address()).port}/?join=x`)
   const [socket] = await once(server, 'connection')
-  socket.send('{"tab":"x"}')
+  socket.send(JSON.stringify({ version: PACKAGE_VERSION, tab: 'x' }))
   await once(socket, 'message')
   t.mock.timers.tick(10_000)
   await assert.rejects(joining, /does not answer/)
