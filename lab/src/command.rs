@@ -15,10 +15,10 @@ use crate::queues::spec::{BindingSpec, ExchangeSpec, PublisherSpec, QueueSpec, W
 use crate::service::Service;
 
 /// The longest run, in ms.
-pub const TIME_MAX: i32 = 300_000;
-pub const BROKERS_MAX: i32 = 9;
+pub(crate) const TIME_MAX: i32 = 300_000;
+pub(crate) const BROKERS_MAX: i32 = 9;
 /// The most partitions of one topic.
-pub const PARTITIONS_MAX: i32 = 12;
+pub(crate) const PARTITIONS_MAX: i32 = 12;
 
 pub type Broker = Whole<1, BROKERS_MAX>;
 pub type Time = Whole<0, TIME_MAX>;
@@ -28,7 +28,7 @@ pub type Count = Whole<0, 5000>;
 /// The feature that a command or a figure needs. A file's version must be at least the one that
 /// has introduced it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Feature {
+pub(crate) enum Feature {
     Kafka,
     Queues,
     Jms,
@@ -37,15 +37,15 @@ pub enum Feature {
 }
 
 impl Feature {
-    pub fn script_version(self) -> u64 {
+    pub(crate) fn script_version(self) -> u64 {
         [1, 2, 3, 4, 5][self as usize]
     }
 
-    pub fn lesson_version(self) -> u64 {
+    pub(crate) fn lesson_version(self) -> u64 {
         [1, 3, 4, 5, 6][self as usize]
     }
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         [
             "Kafka",
             "queues",
@@ -71,7 +71,7 @@ pub struct Timed {
 impl Timed {
     /// Reads `{ "at": 100, "do": "crash", "broker": 1 }`. `at` counts from `begin`, and is 0 by
     /// default.
-    pub fn read(json: &Value, begin: i32) -> InputResult<Self> {
+    pub(crate) fn read(json: &Value, begin: i32) -> InputResult<Self> {
         let mut fields = json
             .as_object()
             .ok_or_else(|| InputError::new("", "must be an object"))?
@@ -190,7 +190,7 @@ impl Command {
         Ok(command)
     }
 
-    pub fn feature(&self) -> Feature {
+    pub(crate) fn feature(&self) -> Feature {
         use Command::*;
         match self {
             _ if self
@@ -210,7 +210,7 @@ impl Command {
     }
 
     /// The name of the client that the command adds, and its service.
-    pub fn new_client(&self) -> Option<(&Name, &Service)> {
+    pub(crate) fn new_client(&self) -> Option<(&Name, &Service)> {
         match self {
             Command::Producer(spec) => Some((&spec.client, &spec.service)),
             Command::Consumer(spec) => Some((&spec.client, &spec.service)),
@@ -223,7 +223,7 @@ impl Command {
     }
 
     /// The name of the client to which the command is given.
-    pub fn client(&self) -> Option<&Name> {
+    pub(crate) fn client(&self) -> Option<&Name> {
         use Command::*;
         match self {
             Send { client, .. }
@@ -330,7 +330,7 @@ spec! {
 
 impl ConsumerSpec {
     /// The topics to which it may write.
-    pub fn written(&self) -> impl Iterator<Item = &Name> {
+    pub(crate) fn written(&self) -> impl Iterator<Item = &Name> {
         self.output
             .iter()
             .chain(self.service.targets().map(|target| &target.name))
@@ -385,7 +385,7 @@ choices! {
 pub struct Acks(pub i16);
 
 impl Acks {
-    pub const ALL: Acks = Acks(-1);
+    pub(crate) const ALL: Acks = Acks(-1);
 }
 
 impl Described for Acks {
@@ -418,7 +418,7 @@ impl Described for Configs {
 }
 
 impl Configs {
-    pub fn pairs(&self) -> impl Iterator<Item = (String, String)> {
+    pub(crate) fn pairs(&self) -> impl Iterator<Item = (String, String)> {
         self.0
             .iter()
             .map(|(name, value)| (name.clone(), text_of(value)))
@@ -439,12 +439,12 @@ pub struct Name(Rc<str>);
 impl Name {
     const MAX: usize = 24;
 
-    pub fn of(name: &str) -> Self {
+    pub(crate) fn of(name: &str) -> Self {
         Self(name.into())
     }
 
     /// Checks a name that may have up to `max` characters.
-    pub fn up_to(name: &str, max: usize) -> Result<Self, String> {
+    pub(crate) fn up_to(name: &str, max: usize) -> Result<Self, String> {
         let is_word = name.starts_with(char::is_alphabetic)
             && name
                 .chars()

@@ -19,16 +19,16 @@ use crate::queues::step::QueueFact;
 const ORIGIN: u64 = 1_798_761_600_000;
 
 /// Converts `ms` since the start of the run to the brokers' time.
-pub fn instant(ms: i32) -> Instant {
+pub(crate) fn instant(ms: i32) -> Instant {
     Instant(ORIGIN.saturating_add_signed(ms.into()))
 }
 
 /// The reverse of `instant`.
-pub fn run_time(at: Instant) -> i32 {
+pub(crate) fn run_time(at: Instant) -> i32 {
     (at.0 as i64 - ORIGIN as i64) as i32
 }
 
-pub fn duration(ms: i32) -> Duration {
+pub(crate) fn duration(ms: i32) -> Duration {
     Duration::from_millis(ms.unsigned_abs().into())
 }
 
@@ -166,7 +166,7 @@ pub enum Process {
 
 impl Process {
     /// Fails unless a client in this state can change to another.
-    pub fn allows(self, name: &Name, to: Process) -> Result<(), Coded> {
+    pub(crate) fn allows(self, name: &Name, to: Process) -> Result<(), Coded> {
         use Process::*;
         if matches!(
             (self, to),
@@ -215,7 +215,7 @@ pub enum FramePurpose {
 }
 
 impl Fact {
-    pub fn frame(&self) -> Option<&Frame> {
+    pub(crate) fn frame(&self) -> Option<&Frame> {
         if let FactKind::Frame(frame) = &self.what {
             Some(frame)
         } else {
@@ -223,7 +223,7 @@ impl Fact {
         }
     }
 
-    pub fn event(&self) -> Option<&ClusterEvent> {
+    pub(crate) fn event(&self) -> Option<&ClusterEvent> {
         if let FactKind::Event { event, .. } = &self.what {
             Some(event)
         } else {
@@ -231,7 +231,7 @@ impl Fact {
         }
     }
 
-    pub fn of_queues(&self) -> Option<&QueueFact> {
+    pub(crate) fn of_queues(&self) -> Option<&QueueFact> {
         if let FactKind::Queue(fact) = &self.what {
             Some(fact)
         } else {
@@ -241,7 +241,7 @@ impl Fact {
 
     /// True if the quorum, the controller, a coordinator or a log has decided something that a
     /// learner can see.
-    pub fn is_decision(&self) -> bool {
+    pub(crate) fn is_decision(&self) -> bool {
         use ClusterEvent::*;
         match self.event() {
             Some(
@@ -272,7 +272,7 @@ impl Fact {
 
     /// True for a command that a person gave. That excludes the requests of the page's other views,
     /// of which there may be thousands.
-    pub fn is_order(&self) -> bool {
+    pub(crate) fn is_order(&self) -> bool {
         let FactKind::Command { command } = &self.what else {
             return false;
         };
@@ -283,7 +283,7 @@ impl Fact {
     }
 
     /// True for what belongs in the story of a run: commands, decisions, and what went wrong.
-    pub fn is_notable(&self) -> bool {
+    pub(crate) fn is_notable(&self) -> bool {
         use FactKind::*;
         self.is_decision()
             || self.is_order()
@@ -294,12 +294,12 @@ impl Fact {
     }
 }
 
-pub fn is_internal(topic: &str) -> bool {
+pub(crate) fn is_internal(topic: &str) -> bool {
     topic.starts_with("__")
 }
 
 /// The name by which the page knows an event, such as `brokerFenced`.
-pub fn type_of(event: &ClusterEvent) -> String {
+pub(crate) fn type_of(event: &ClusterEvent) -> String {
     serde_json::json!(event)["type"]
         .as_str()
         .unwrap_or_default()

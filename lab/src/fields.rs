@@ -27,7 +27,7 @@ pub struct Field {
 }
 
 impl Field {
-    pub fn of(kind: impl Into<Value>) -> Self {
+    pub(crate) fn of(kind: impl Into<Value>) -> Self {
         Self {
             kind: kind.into(),
             is_required: true,
@@ -35,14 +35,14 @@ impl Field {
         }
     }
 
-    pub fn text(max: usize) -> Self {
+    pub(crate) fn text(max: usize) -> Self {
         Self {
             max: max as i64,
             ..Self::of("name")
         }
     }
 
-    pub fn named(self, identifier: &str, default: Option<Value>) -> Self {
+    pub(crate) fn named(self, identifier: &str, default: Option<Value>) -> Self {
         let is_required = self.is_required && default.is_none();
         Self {
             name: camel_case(identifier),
@@ -122,7 +122,10 @@ impl<T: Spec> Spec for Rc<T> {
 }
 
 /// Adds the default of each field that is not given.
-pub fn with_defaults(mut given: Map<String, Value>, fields: Vec<Field>) -> Map<String, Value> {
+pub(crate) fn with_defaults(
+    mut given: Map<String, Value>,
+    fields: Vec<Field>,
+) -> Map<String, Value> {
     for Field { name, default, .. } in fields {
         if let Some(default) = default {
             given.entry(name).or_insert(default);
@@ -132,7 +135,7 @@ pub fn with_defaults(mut given: Map<String, Value>, fields: Vec<Field>) -> Map<S
 }
 
 /// The name that serde's `camelCase` gives to a field or a variant.
-pub fn camel_case(identifier: &str) -> String {
+pub(crate) fn camel_case(identifier: &str) -> String {
     let mut name = String::new();
     for word in identifier.trim_start_matches("r#").split('_') {
         let (first, rest) = word.split_at(1);

@@ -20,7 +20,7 @@ const RANGES_MAX: usize = 8;
 /// What can be counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Measure {
+pub(crate) enum Measure {
     // Figures of a producer, a topic or a partition.
     Sent,
     Acked,
@@ -94,7 +94,7 @@ pub enum Measure {
 
 /// A measure, of one subject or of all.
 #[derive(Debug, Clone)]
-pub struct Figure {
+pub(crate) struct Figure {
     pub measure: Measure,
     pub subject: Option<String>,
     /// The subject's kind, or `None` if the subject is anything that has its name.
@@ -120,7 +120,7 @@ pub struct Count {
 }
 
 impl Figure {
-    pub fn new(measure: Measure, kind: Kind, name: &str) -> Self {
+    pub(crate) fn new(measure: Measure, kind: Kind, name: &str) -> Self {
         Self {
             measure,
             subject: Some(name.to_owned()),
@@ -128,7 +128,7 @@ impl Figure {
         }
     }
 
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let (name, subject) = text
             .split_once(':')
             .map_or((text, None), |(name, subject_name)| {
@@ -143,7 +143,7 @@ impl Figure {
         })
     }
 
-    pub fn feature(&self) -> Feature {
+    pub(crate) fn feature(&self) -> Feature {
         match self.measure {
             // This measure belongs to message groups, which are a JMS feature.
             Measure::KeyOvertaken => Feature::Jms,
@@ -154,7 +154,7 @@ impl Figure {
 
     /// False if the stage has nothing with the subject's name, so that the figure would be 0
     /// whatever happens.
-    pub fn has_subject(&self, stage: &Stage) -> bool {
+    pub(crate) fn has_subject(&self, stage: &Stage) -> bool {
         use Measure::*;
         let ledger = &stage.lab.ledger;
         let is_client = || {
@@ -194,7 +194,7 @@ impl Figure {
     }
 
     /// Computes the figure for the stage's current state.
-    pub fn of(&self, stage: &Stage) -> Count {
+    pub(crate) fn of(&self, stage: &Stage) -> Count {
         use Measure::*;
         let ledger = &stage.lab.ledger;
         let now = stage.now();
@@ -542,7 +542,7 @@ impl Figure {
 
 /// True if a group has committed an offset beyond a record that no member has processed or is about
 /// to process.
-pub fn is_skipped(
+pub(crate) fn is_skipped(
     stage: &Stage,
     name: &Name,
     tp: &TopicPartition,
@@ -667,7 +667,7 @@ fn format_ranges(ranges: &[[i64; 2]]) -> String {
 /// Comparisons that must all hold.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(try_from = "String")]
-pub struct Check(Vec<(Figure, Comparison, Operand)>);
+pub(crate) struct Check(Vec<(Figure, Comparison, Operand)>);
 
 type Comparison = fn(&i64, &i64) -> bool;
 
@@ -706,14 +706,14 @@ impl TryFrom<String> for Check {
 }
 
 impl Check {
-    pub fn holds(&self, stage: &Stage) -> bool {
+    pub(crate) fn holds(&self, stage: &Stage) -> bool {
         self.0.iter().all(|(left, compare, right)| match right {
             Operand::Number(number) => compare(&left.of(stage).value, number),
             Operand::Figure(figure) => compare(&left.of(stage).value, &figure.of(stage).value),
         })
     }
 
-    pub fn figures(&self) -> impl Iterator<Item = &Figure> {
+    pub(crate) fn figures(&self) -> impl Iterator<Item = &Figure> {
         self.0.iter().flat_map(|(left, _, right)| match right {
             Operand::Number(_) => vec![left],
             Operand::Figure(right) => vec![left, right],

@@ -14,16 +14,16 @@ use crate::fact::{Frame, FramePurpose, RecordId, RecordLocation};
 /// The header in which each record of the Lab's producers carries its id in the ledger.
 const ID_HEADER: &str = "lab.record";
 
-pub fn id_header(id: RecordId) -> RecordHeader {
+pub(crate) fn id_header(id: RecordId) -> RecordHeader {
     (ID_HEADER.to_owned(), Some(id.to_string().into()))
 }
 
-pub fn id_of(record: &Record) -> Option<RecordId> {
+pub(crate) fn id_of(record: &Record) -> Option<RecordId> {
     header(record, ID_HEADER)
 }
 
 /// Where the original of a dead letter is (KIP-1191).
-pub fn source_of_dead_letter(record: &Record) -> Option<RecordLocation> {
+pub(crate) fn source_of_dead_letter(record: &Record) -> Option<RecordLocation> {
     let topic: String = header(record, "__dlq.errors.topic")?;
     let tp = TopicPartition::new(topic.as_str(), header(record, "__dlq.errors.partition")?);
     Some(RecordLocation {
@@ -38,7 +38,7 @@ fn header<T: FromStr>(record: &Record, wanted: &str) -> Option<T> {
 }
 
 /// The ids of the Lab's records in these buffers, each of which holds consecutive batches.
-pub fn ids_in<'a>(buffers: impl Iterator<Item = &'a Bytes>) -> Vec<RecordId> {
+pub(crate) fn ids_in<'a>(buffers: impl Iterator<Item = &'a Bytes>) -> Vec<RecordId> {
     let all_batches = buffers.flat_map(|buffer| {
         batches(buffer)
             .map_while(Result::ok)
@@ -51,12 +51,12 @@ pub fn ids_in<'a>(buffers: impl Iterator<Item = &'a Bytes>) -> Vec<RecordId> {
 }
 
 /// A frame without its length prefix.
-pub fn body(frame: &Bytes) -> Bytes {
+pub(crate) fn body(frame: &Bytes) -> Bytes {
     frame.slice(frame.len().min(4)..)
 }
 
 /// The ids of the records in a Produce request.
-pub fn produced(request: &Request) -> Vec<RecordId> {
+pub(crate) fn produced(request: &Request) -> Vec<RecordId> {
     let Request::Produce(body) = request else {
         return Vec::new();
     };
@@ -69,7 +69,7 @@ pub fn produced(request: &Request) -> Vec<RecordId> {
 }
 
 /// The group whose offsets a request commits.
-pub fn committing_group(frame: &Frame) -> Option<String> {
+pub(crate) fn committing_group(frame: &Frame) -> Option<String> {
     let is_commit = frame.answers.is_none()
         && matches!(frame.api, ApiKey::OffsetCommit | ApiKey::TxnOffsetCommit);
     match decode_request(is_commit.then(|| body(&frame.bytes))?)
@@ -83,7 +83,7 @@ pub fn committing_group(frame: &Frame) -> Option<String> {
 }
 
 /// The batches in a response.
-pub fn fetched(response: &Response) -> Vec<&Bytes> {
+pub(crate) fn fetched(response: &Response) -> Vec<&Bytes> {
     let buffers: Vec<&Bytes> = match response {
         Response::Fetch(body) => body
             .responses
@@ -106,7 +106,7 @@ pub fn fetched(response: &Response) -> Vec<&Bytes> {
 }
 
 /// Kafka's name of the first error in a response about records, a group or a transaction.
-pub fn error_in(response: &Response) -> Option<String> {
+pub(crate) fn error_in(response: &Response) -> Option<String> {
     macro_rules! first_partition_error {
         ($topics:expr, $partitions:ident) => {
             $topics
@@ -134,7 +134,7 @@ pub fn error_in(response: &Response) -> Option<String> {
 }
 
 /// The purpose of an API's frames, unless they carry records or an error.
-pub fn about(api: ApiKey) -> FramePurpose {
+pub(crate) fn about(api: ApiKey) -> FramePurpose {
     use ApiKey::*;
     match api {
         Produce | ShareAcknowledge => FramePurpose::Records,
@@ -166,7 +166,7 @@ pub fn about(api: ApiKey) -> FramePurpose {
 }
 
 /// The fields of a frame, a line each, indented as they are nested.
-pub fn fields(frame: &Frame) -> String {
+pub(crate) fn fields(frame: &Frame) -> String {
     let bytes = body(&frame.bytes);
     let text = match frame.answers {
         None => decode_request(bytes).map(|request| format!("{:#?}", request.body)),

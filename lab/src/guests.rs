@@ -17,7 +17,7 @@ use crate::command::Name;
 use crate::frames::body;
 use crate::observed::ObservedWorld;
 
-pub const GUEST: &str = "page";
+pub(crate) const GUEST: &str = "page";
 /// How long the copy of the world runs to get a response.
 const PEEK_MAX: Duration = Duration::from_millis(50);
 /// A timestamp within this many ms of the browser's clock was set by the producer, not by a person.
@@ -25,7 +25,7 @@ const RECENT_MS: u64 = 120_000;
 
 /// The connections of the page's own clients.
 #[derive(Clone, Default)]
-pub struct Guests {
+pub(crate) struct Guests {
     /// The world's connections, by the page's numbers for them.
     conns: BTreeMap<u32, ClientConn>,
     /// What has arrived in this tick; `None` for the end of a connection.
@@ -33,7 +33,13 @@ pub struct Guests {
 }
 
 impl Guests {
-    pub fn send(&mut self, lab: &mut ObservedWorld, number: u32, broker: BrokerId, frame: &[u8]) {
+    pub(crate) fn send(
+        &mut self,
+        lab: &mut ObservedWorld,
+        number: u32,
+        broker: BrokerId,
+        frame: &[u8],
+    ) {
         let conn = *self
             .conns
             .entry(number)
@@ -42,13 +48,13 @@ impl Guests {
         lab.world.send(conn, Bytes::copy_from_slice(frame));
     }
 
-    pub fn hang_up(&mut self, lab: &mut ObservedWorld, number: u32) {
+    pub(crate) fn hang_up(&mut self, lab: &mut ObservedWorld, number: u32) {
         if let Some(conn) = self.conns.remove(&number) {
             lab.world.disconnect(conn);
         }
     }
 
-    pub fn take(&mut self, what: &ToClient) {
+    pub(crate) fn take(&mut self, what: &ToClient) {
         let Some((&number, _)) = self.conns.iter().find(|(_, conn)| **conn == what.conn()) else {
             return;
         };
@@ -64,7 +70,7 @@ impl Guests {
 }
 
 /// What the page must know of a request: `Request` in `www/js/source/lab/guests.js`.
-pub fn classify(frame: &Bytes) -> Value {
+pub(crate) fn classify(frame: &Bytes) -> Value {
     let request = decode_request(body(frame)).ok().map(|request| request.body);
     json!({
         "readsIfExist": request.as_ref().and_then(reads_if_exist),
@@ -98,7 +104,7 @@ fn reads_if_exist(request: &Request) -> Option<Vec<&str>> {
 
 /// Moves the timestamps of a Produce's new records from the browser's clock to the brokers', in ms
 /// since the epoch. Otherwise the brokers would refuse the records, or delete them for their age.
-pub fn restamp(frame: &Bytes, from: i64, to: i64) -> Option<Bytes> {
+pub(crate) fn restamp(frame: &Bytes, from: i64, to: i64) -> Option<Bytes> {
     let request = decode_request(body(frame)).ok()?;
     let Request::Produce(mut produce) = request.body else {
         return None;
@@ -126,7 +132,7 @@ pub fn restamp(frame: &Bytes, from: i64, to: i64) -> Option<Bytes> {
 }
 
 /// The response that a broker would give now; `None` if it would give none.
-pub fn peek(world: &World, broker: BrokerId, frame: Bytes) -> Option<Bytes> {
+pub(crate) fn peek(world: &World, broker: BrokerId, frame: Bytes) -> Option<Bytes> {
     let mut world = world.clone();
     world.set_latencies(
         Duration::ZERO,

@@ -13,39 +13,39 @@ use crate::observed::ObservedWorld;
 use crate::script::Cluster;
 
 /// The result of a command, or the reason why it is refused.
-pub type CommandResult<T = ()> = Result<T, Coded>;
+pub(crate) type CommandResult<T = ()> = Result<T, Coded>;
 
 /// The loss rate of a link that is cut.
-pub const CUT_PERMILLE: u64 = 1000;
+pub(crate) const CUT_PERMILLE: u64 = 1000;
 
 /// The state of each broker's process, and the faults of the links between brokers.
 #[derive(Clone, Default)]
-pub struct Hosts {
+pub(crate) struct Hosts {
     pub states: BTreeMap<BrokerId, Process>,
     /// The links that have a fault, by sender and receiver.
     pub links: BTreeMap<(BrokerId, BrokerId), Impairment>,
 }
 
 impl Hosts {
-    pub fn ids(&self) -> impl Iterator<Item = BrokerId> {
+    pub(crate) fn ids(&self) -> impl Iterator<Item = BrokerId> {
         self.states
             .iter()
             .filter(|(_, state)| **state != Process::Removed)
             .map(|(id, _)| *id)
     }
 
-    pub fn known(&self, broker: Broker) -> CommandResult<BrokerId> {
+    pub(crate) fn known(&self, broker: Broker) -> CommandResult<BrokerId> {
         self.ids()
             .find(|id| id.0 == broker.0)
             .ok_or_else(|| coded!("noBroker", "there is no broker {id}", id = broker.0))
     }
 
-    pub fn all_known(&self, brokers: &[Broker]) -> CommandResult<Vec<BrokerId>> {
+    pub(crate) fn all_known(&self, brokers: &[Broker]) -> CommandResult<Vec<BrokerId>> {
         brokers.iter().map(|broker| self.known(*broker)).collect()
     }
 
     /// Starts a new broker with the next id.
-    pub fn add(&mut self, lab: &mut ObservedWorld, cluster: &Cluster) -> CommandResult {
+    pub(crate) fn add(&mut self, lab: &mut ObservedWorld, cluster: &Cluster) -> CommandResult {
         let id = BrokerId(self.states.len() as i32 + 1);
         if id.0 > BROKERS_MAX {
             return Err(coded!(
@@ -63,7 +63,7 @@ impl Hosts {
         Ok(())
     }
 
-    pub fn change(
+    pub(crate) fn change(
         &mut self,
         lab: &mut ObservedWorld,
         broker: Broker,
@@ -106,7 +106,7 @@ impl Hosts {
     }
 
     /// Notes the end of controlled shutdowns.
-    pub fn notice_stops(&mut self, lab: &mut ObservedWorld) {
+    pub(crate) fn notice_stops(&mut self, lab: &mut ObservedWorld) {
         for (id, state) in &mut self.states {
             if *state == Process::Stopping && lab.world.broker(*id).is_none() {
                 *state = Process::Stopped;
@@ -121,7 +121,7 @@ impl Hosts {
     }
 
     /// Changes the faults of each direction of a link that is `chosen`.
-    pub fn impair(
+    pub(crate) fn impair(
         &mut self,
         lab: &mut ObservedWorld,
         chosen: impl Fn(BrokerId, BrokerId) -> bool,

@@ -58,21 +58,21 @@ impl fmt::Display for InputError {
 
 impl std::error::Error for InputError {}
 
-pub fn parse(text: &str) -> InputResult<Value> {
+pub(crate) fn parse(text: &str) -> InputResult<Value> {
     // Some editors on Windows begin a file with a byte order mark.
     let text = text.trim_start_matches('\u{feff}');
     serde_json::from_str(text)
         .map_err(|error| InputError::new("", format!("this is not JSON: {error}")))
 }
 
-pub fn read<T: DeserializeOwned>(json: &Value) -> InputResult<T> {
+pub(crate) fn read<T: DeserializeOwned>(json: &Value) -> InputResult<T> {
     serde_path_to_error::deserialize(json)
         .map_err(|error| InputError::new(error.path().to_string().trim_matches('.'), error.inner()))
 }
 
 /// Reads a whole file of version 1 to `newest`. The version is checked first: a later one may have
 /// fields that this build does not know.
-pub fn read_versioned<T: DeserializeOwned>(json: &Value, newest: u64) -> InputResult<T> {
+pub(crate) fn read_versioned<T: DeserializeOwned>(json: &Value, newest: u64) -> InputResult<T> {
     let mut json = json.clone();
     match json
         .as_object_mut()

@@ -19,7 +19,7 @@ const UNDER_WAY_MS: i32 = 100;
 
 /// What is known of each record, partition and group of a run.
 #[derive(Clone, Default)]
-pub struct Ledger {
+pub(crate) struct Ledger {
     pub records: Vec<Entry>,
     /// The partitions of all topics except the internal ones.
     pub partitions: BTreeMap<TopicPartition, Partition>,
@@ -32,7 +32,7 @@ pub struct Ledger {
 
 /// One record.
 #[derive(Clone)]
-pub struct Entry {
+pub(crate) struct Entry {
     /// `None` for a record that no producer of the Lab sent, such as a dead letter.
     pub producer: Option<Name>,
     /// Among the records that were sent to its topic, from 1. A copy has the number of its
@@ -56,7 +56,7 @@ pub struct Entry {
 
 /// The result of a send, as the producer reported it to its program.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum SendOutcome {
+pub(crate) enum SendOutcome {
     Nothing,
     /// With acks=0, at this time.
     Written(i32),
@@ -69,7 +69,7 @@ pub enum SendOutcome {
 /// What has become of a record, according to the result of its send and the leader's log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum RecordStatus {
+pub(crate) enum RecordStatus {
     Waiting,
     Acked,
     /// Nobody has confirmed the record, and nobody will.
@@ -83,14 +83,14 @@ pub enum RecordStatus {
 
 impl Entry {
     /// The record's partition, which gives it its colour.
-    pub fn lane(&self) -> Option<i32> {
+    pub(crate) fn lane(&self) -> Option<i32> {
         self.place
             .as_ref()
             .map(|place| place.tp.partition.0)
             .or(self.sent_to)
     }
 
-    pub fn status(&self, now: i32) -> RecordStatus {
+    pub(crate) fn status(&self, now: i32) -> RecordStatus {
         match self.send_outcome {
             SendOutcome::Nothing => RecordStatus::Waiting,
             SendOutcome::Acked(_) if self.copies == 0 => RecordStatus::Lost,
@@ -106,7 +106,7 @@ impl Entry {
 
 /// A partition as the controller has decided it, with the log of its newest leader.
 #[derive(Clone, Default)]
-pub struct Partition {
+pub(crate) struct Partition {
     pub leader: Option<BrokerId>,
     pub leader_epoch: LeaderEpoch,
     partition_epoch: PartitionEpoch,
@@ -125,7 +125,7 @@ pub struct Partition {
 
 /// The offsets of a replica's log.
 #[derive(Clone, Default)]
-pub struct Progress {
+pub(crate) struct Progress {
     pub start: Offset,
     pub high_watermark: Offset,
     pub end: Offset,
@@ -135,7 +135,7 @@ pub struct Progress {
 
 /// A record in a leader's log.
 #[derive(Clone)]
-pub struct Slot {
+pub(crate) struct Slot {
     pub record: RecordId,
     pub epoch: LeaderEpoch,
     /// The producer, while the record's transaction is open.
@@ -147,7 +147,7 @@ pub struct Slot {
 
 /// What a group has done.
 #[derive(Clone, Default)]
-pub struct GroupProgress {
+pub(crate) struct GroupProgress {
     pub topics: Vec<TopicName>,
     pub uses: BTreeMap<RecordId, DeliveryCounts>,
     /// By original: how often it or a copy of it was processed.
@@ -163,7 +163,7 @@ pub struct GroupProgress {
 }
 
 impl GroupProgress {
-    pub fn has_processed(&self, record: RecordId) -> bool {
+    pub(crate) fn has_processed(&self, record: RecordId) -> bool {
         self.uses
             .get(&record)
             .is_some_and(|uses| uses.processed > 0)
@@ -172,24 +172,27 @@ impl GroupProgress {
 
 /// How often a group has received a record, and how often it has processed it.
 #[derive(Clone, Copy, Default, Serialize)]
-pub struct DeliveryCounts {
+pub(crate) struct DeliveryCounts {
     pub delivered: u32,
     pub processed: u32,
 }
 
 impl Ledger {
-    pub fn count(&mut self, figure: &'static str, subject: &str) {
+    pub(crate) fn count(&mut self, figure: &'static str, subject: &str) {
         *self.counts.entry((figure, subject.to_owned())).or_default() += 1;
     }
 
-    pub fn partitions_of<'a>(&'a self, topic: &'a str) -> impl Iterator<Item = &'a TopicPartition> {
+    pub(crate) fn partitions_of<'a>(
+        &'a self,
+        topic: &'a str,
+    ) -> impl Iterator<Item = &'a TopicPartition> {
         self.partitions
             .keys()
             .filter(move |tp| tp.topic.as_str() == topic)
     }
 
     /// Takes a frame or a broker's event.
-    pub fn hear(&mut self, fact: &Fact) {
+    pub(crate) fn hear(&mut self, fact: &Fact) {
         if let Some(frame) = fact.frame() {
             if let (Node::Client(client), ApiKey::Produce) = (&fact.node, frame.api) {
                 self.count("requests", client);

@@ -20,7 +20,12 @@ use crate::ledger::{Entry, Ledger, Partition, Progress, SendOutcome, Slot};
 use crate::recorder::Recorder;
 
 /// Updates the ledger from the replicas of a broker that has handled an input.
-pub fn update_ledger(world: &World, id: BrokerId, ledger: &mut Ledger, recorder: &mut Recorder) {
+pub(crate) fn update_ledger(
+    world: &World,
+    id: BrokerId,
+    ledger: &mut Ledger,
+    recorder: &mut Recorder,
+) {
     let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
         return;
     };
@@ -60,14 +65,18 @@ pub fn update_ledger(world: &World, id: BrokerId, ledger: &mut Ledger, recorder:
 }
 
 /// Each batch of a run of batches.
-pub fn each_batch(bytes: &Bytes) -> impl Iterator<Item = (BatchHeader, Bytes)> {
+pub(crate) fn each_batch(bytes: &Bytes) -> impl Iterator<Item = (BatchHeader, Bytes)> {
     batches(bytes)
         .map_while(Result::ok)
         .map(|(header, range)| (header, bytes.slice(range)))
 }
 
 /// A record's number in the ledger, if a producer of the Lab has sent it to this partition's topic.
-pub fn known_id(records: &[Entry], tp: &TopicPartition, record: &Record) -> Option<RecordId> {
+pub(crate) fn known_id(
+    records: &[Entry],
+    tp: &TopicPartition,
+    record: &Record,
+) -> Option<RecordId> {
     id_of(record).filter(|id| {
         records
             .get(*id)

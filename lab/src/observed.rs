@@ -16,7 +16,7 @@ use crate::recorder::Recorder;
 
 /// The simulated world, with everything that watches it.
 #[derive(Clone)]
-pub struct ObservedWorld {
+pub(crate) struct ObservedWorld {
     pub world: World,
     pub recorder: Recorder,
     pub ledger: Ledger,
@@ -29,7 +29,7 @@ pub struct ObservedWorld {
 }
 
 impl ObservedWorld {
-    pub fn new(mut world: World, rng: Rng) -> Self {
+    pub(crate) fn new(mut world: World, rng: Rng) -> Self {
         world.take_reports();
         let (recorder, ledger, checker, reported) = Default::default();
         Self {
@@ -43,12 +43,12 @@ impl ObservedWorld {
     }
 
     /// The time in ms since the start of the run.
-    pub fn now(&self) -> i32 {
+    pub(crate) fn now(&self) -> i32 {
         self.recorder.now
     }
 
     /// Passes everything that the world has done since the last call to the observers.
-    pub fn observe(&mut self) {
+    pub(crate) fn observe(&mut self) {
         let mut reports = self.world.take_reports().into_iter().peekable();
 
         // Record in causal order: a broker's input, then the changes to its logs, and then the

@@ -14,16 +14,16 @@ use crate::fact::{FactId, FactKind, Node, duration, instant};
 use crate::hosts::{CommandResult, Hosts};
 use crate::observed::ObservedWorld;
 
-pub const OPERATOR: &str = "admin";
+pub(crate) const OPERATOR: &str = "admin";
 const TIMEOUT_MS: i32 = 5000;
-pub const TOPICS_MAX: usize = 8;
+pub(crate) const TOPICS_MAX: usize = 8;
 /// Kafka's numbers of the resources that have configs.
-pub const TOPIC: i8 = 2;
-pub const GROUP: i8 = 32;
+pub(crate) const TOPIC: i8 = 2;
+pub(crate) const GROUP: i8 = 32;
 
 /// The run's Kafka admin client, with its open calls.
 #[derive(Clone)]
-pub struct Operator {
+pub(crate) struct Operator {
     pub kafka_client: KafkaClient<Admin>,
     /// The command of each call that has no result yet. For a seek also the consumer that waits for
     /// the offsets.
@@ -33,14 +33,14 @@ pub struct Operator {
 }
 
 /// A consumer's seek in one partition, after its offset has been looked up.
-pub struct ResolvedSeek {
+pub(crate) struct ResolvedSeek {
     pub consumer: Name,
     pub partition: i32,
     pub offset: i64,
 }
 
 impl Operator {
-    pub fn new(brokers: Vec<BrokerId>) -> Self {
+    pub(crate) fn new(brokers: Vec<BrokerId>) -> Self {
         let name = Name::of(OPERATOR);
         let admin = Admin::new(client_options(&name, brokers), duration(TIMEOUT_MS));
         Self {
@@ -50,18 +50,18 @@ impl Operator {
         }
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.calls.is_empty()
     }
 
-    pub fn call(&mut self, lab: &mut ObservedWorld, command: FactId, call: AdminCall) {
+    pub(crate) fn call(&mut self, lab: &mut ObservedWorld, command: FactId, call: AdminCall) {
         self.calls
             .insert(self.kafka_client.call(lab, call), (command, None));
     }
 
     /// Partition 0 begins on the first broker, partition 1 on the second: a lesson can say who
     /// leads.
-    pub fn creation(
+    pub(crate) fn creation(
         &mut self,
         command: FactId,
         hosts: &Hosts,
@@ -114,7 +114,7 @@ impl Operator {
     }
 
     /// Asks for the offsets at a time of the run. `act` returns them.
-    pub fn look_up(
+    pub(crate) fn look_up(
         &mut self,
         lab: &mut ObservedWorld,
         command: FactId,
@@ -135,7 +135,7 @@ impl Operator {
     }
 
     /// Handles the results of admin calls. Returns the seeks whose offsets are now known.
-    pub fn act(&mut self, lab: &mut ObservedWorld) -> Vec<ResolvedSeek> {
+    pub(crate) fn act(&mut self, lab: &mut ObservedWorld) -> Vec<ResolvedSeek> {
         let mut seeks = Vec::new();
         while let Some(notification) = self.kafka_client.next(lab) {
             let ClientNotification::Reply(call, result) = notification else {
@@ -168,7 +168,7 @@ impl Operator {
     }
 }
 
-pub fn configuration(resource: i8, name: &Name, config: &Configs) -> AdminCall {
+pub(crate) fn configuration(resource: i8, name: &Name, config: &Configs) -> AdminCall {
     let changes = config
         .pairs()
         .map(|(name, value)| (name, Some(value)))
@@ -179,7 +179,7 @@ pub fn configuration(resource: i8, name: &Name, config: &Configs) -> AdminCall {
     }
 }
 
-pub fn refuse(lab: &mut ObservedWorld, command: FactId, coded: Coded) {
+pub(crate) fn refuse(lab: &mut ObservedWorld, command: FactId, coded: Coded) {
     lab.ledger.count("refusals", "");
     lab.recorder.add(
         Node::Client(Name::of(OPERATOR)),

@@ -21,7 +21,7 @@ const UNANSWERED_MAX: usize = 64;
 /// Creates the facts of a run, and tracks their cause. A turn is the handling of one input by a
 /// broker or a client, and that input causes all facts of the turn.
 #[derive(Clone, Default)]
-pub struct Recorder {
+pub(crate) struct Recorder {
     /// The time of the facts, in ms.
     pub now: i32,
     /// The number of facts so far.
@@ -43,7 +43,7 @@ pub struct Recorder {
 
 /// The input of the current turn.
 #[derive(Clone, Default)]
-pub enum Cause {
+pub(crate) enum Cause {
     #[default]
     Unknown,
     Fact(FactId),
@@ -71,12 +71,12 @@ struct Operation {
 
 impl Recorder {
     /// Adds a fact that the current turn's input has caused.
-    pub fn note(&mut self, node: Node, records: Vec<RecordId>, what: FactKind) -> Rc<Fact> {
+    pub(crate) fn note(&mut self, node: Node, records: Vec<RecordId>, what: FactKind) -> Rc<Fact> {
         let cause = self.current_cause();
         self.add(node, cause, records, what)
     }
 
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         node: Node,
         cause: Option<FactId>,
@@ -96,12 +96,12 @@ impl Recorder {
         fact
     }
 
-    pub fn owner(&self, conn: ClientConn) -> Option<&Name> {
+    pub(crate) fn owner(&self, conn: ClientConn) -> Option<&Name> {
         self.owners.get(&conn)
     }
 
     /// Records a report of the world. Returns the new fact if the report is a frame or an event.
-    pub fn hear(&mut self, world: &World, report: TapEvent) -> Option<Rc<Fact>> {
+    pub(crate) fn hear(&mut self, world: &World, report: TapEvent) -> Option<Rc<Fact>> {
         match report {
             TapEvent::Sent {
                 wire,
@@ -165,7 +165,7 @@ impl Recorder {
     }
 
     /// Records that a frame did not reach its receiver, and makes that the current cause.
-    pub fn dropped(&mut self, sent: &Fact) {
+    pub(crate) fn dropped(&mut self, sent: &Fact) {
         if let Some(frame) = sent.frame() {
             self.cause = Cause::Fact(
                 self.add(

@@ -12,7 +12,7 @@ use crate::stage::CLIENTS_MAX;
 
 /// Each command's fields, the limits of a run, and the reserved names: `Rules` in
 /// `www/js/lab/types.d.ts`.
-pub fn rules() -> Value {
+pub(crate) fn rules() -> Value {
     let mut commands = Map::new();
     for name in Command::names() {
         let mut fields = Command::fields(&name);

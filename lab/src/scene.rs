@@ -25,7 +25,7 @@ const LOST_MAX: usize = 12;
 
 /// The cluster with its clients. Each partition shows `cells` offsets, which end `back` offsets
 /// before its last one.
-pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
+pub(crate) fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
     let controller = stage.controller();
     let voters = stage.voters();
     let brokers = stage.hosts.ids().map(|id| {
@@ -74,7 +74,7 @@ pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
 
 /// The ledger's figures for each producer, topic and group, and for each publisher, queue and
 /// worker.
-pub fn ledger(stage: &Stage) -> Value {
+pub(crate) fn ledger(stage: &Stage) -> Value {
     use Measure::*;
     let row = |kind, name: &str, measures: &[Measure]| {
         let of = |measure: &Measure| json!([measure, Figure::new(*measure, kind, name).of(stage)]);
@@ -151,7 +151,7 @@ pub fn ledger(stage: &Stage) -> Value {
 }
 
 /// What is at each offset of each partition, and how often each group has processed it.
-pub fn logs(stage: &Stage) -> Value {
+pub(crate) fn logs(stage: &Stage) -> Value {
     let ledger = &stage.lab.ledger;
     let slots = ledger.partitions.iter().flat_map(|(tp, ledger_partition)| {
         ledger_partition.slots.iter().map(move |slot| (tp, slot))
@@ -167,7 +167,7 @@ pub fn logs(stage: &Stage) -> Value {
 }
 
 /// A record's entry in the ledger; null if it was not sent yet.
-pub fn record(stage: &Stage, id: RecordId) -> Value {
+pub(crate) fn record(stage: &Stage, id: RecordId) -> Value {
     let Some(entry) = stage.lab.ledger.records.get(id) else {
         return Value::Null;
     };

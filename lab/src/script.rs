@@ -12,7 +12,7 @@ use crate::input::{InputError, InputResult, read, read_versioned, require, whole
 
 /// The newest version of scripts: see `Feature`.
 const VERSION: u64 = 5;
-pub const COMMANDS_MAX: usize = 5000;
+pub(crate) const COMMANDS_MAX: usize = 5000;
 
 /// Configs on top of the profile `lab`. They make whatever a lesson waits for happen within
 /// seconds, and keep the cluster from acting on its own.
@@ -44,7 +44,7 @@ const REPLICATION_FACTORS: [&str; 4] = [
 
 /// A validated script.
 #[derive(Debug, Clone)]
-pub struct Script {
+pub(crate) struct Script {
     pub seed: u32,
     pub cluster: Rc<Cluster>,
     /// Ascending by time.
@@ -69,7 +69,7 @@ struct File {
 }
 
 impl Script {
-    pub fn read(json: &Value) -> InputResult<Self> {
+    pub(crate) fn read(json: &Value) -> InputResult<Self> {
         let file: File = read_versioned(json, VERSION)?;
         let commands = file.commands.iter().enumerate().map(|(index, json)| {
             Timed::read(json, 0)
@@ -94,7 +94,7 @@ impl Script {
         Ok(script)
     }
 
-    pub fn new(
+    pub(crate) fn new(
         seed: u32,
         cluster: Option<Value>,
         mut commands: Vec<Rc<Timed>>,
@@ -116,7 +116,7 @@ impl Script {
         })
     }
 
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let commands: Vec<&Value> = self.commands.iter().map(|timed| &timed.json).collect();
         json!({ "version": VERSION, "seed": self.seed, "cluster": self.cluster.json, "commands": commands })
     }
@@ -164,7 +164,7 @@ impl Cluster {
 
     /// The quorum's voters. By default they are the last three brokers, because topics are placed
     /// on the first ones, which lessons often crash.
-    pub fn voters(&self) -> Vec<BrokerId> {
+    pub(crate) fn voters(&self) -> Vec<BrokerId> {
         let last = self.brokers.0;
         match &self.voters {
             Some(voters) => voters.iter().map(|id| BrokerId(id.0)).collect(),
@@ -173,7 +173,7 @@ impl Cluster {
         }
     }
 
-    pub fn config_of(&self, id: BrokerId) -> InputResult<BrokerConfig> {
+    pub(crate) fn config_of(&self, id: BrokerId) -> InputResult<BrokerConfig> {
         let mut config = BrokerConfig::new(Profile::Lab, id, self.voters());
         config.cluster_id = "lab".to_owned();
 

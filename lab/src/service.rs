@@ -9,9 +9,9 @@ use crate::command::Name;
 use crate::fields::{Described, Field, Spec, spec, with_defaults};
 use crate::input::{InputResult, Whole, read, require};
 
-pub const OUTPUTS_MAX: usize = 8;
+pub(crate) const OUTPUTS_MAX: usize = 8;
 /// The longest name of a destination. It has room for the queue of a virtual topic.
-pub const NAME_MAX: usize = 48;
+pub(crate) const NAME_MAX: usize = 48;
 
 spec! {
     /// The order of the fields matters: each kind of client has only the last few. See `fields_of`.
@@ -37,7 +37,7 @@ spec! {
 
 impl Service {
     /// The fields that a command has as a service.
-    pub fn fields_of(command: &str) -> Vec<Field> {
+    pub(crate) fn fields_of(command: &str) -> Vec<Field> {
         let count = match command {
             "producer" | "publisher" | "sender" => 2,
             "consumer" | "receiver" => 8,
@@ -55,7 +55,7 @@ impl Service {
     }
 
     /// Removes the service's fields from a command's `fields`, and parses them.
-    pub fn take(command: &str, fields: &mut Map<String, Value>) -> InputResult<Self> {
+    pub(crate) fn take(command: &str, fields: &mut Map<String, Value>) -> InputResult<Self> {
         let allowed_kinds: &[Kind] = match command {
             "consumer" => &[Kind::Topic],
             "receiver" => &[Kind::Queue, Kind::Topic],
@@ -95,24 +95,24 @@ impl Service {
         Ok(service)
     }
 
-    pub fn targets(&self) -> impl Iterator<Item = &Target> {
+    pub(crate) fn targets(&self) -> impl Iterator<Item = &Target> {
         self.outputs.iter().chain(&self.dead_letters)
     }
 
     /// Draws whether an attempt fails. Without a failure rate it draws no number, so that the run's
     /// other random choices stay the same.
-    pub fn fails(&self, rng: &mut Rng) -> bool {
+    pub(crate) fn fails(&self, rng: &mut Rng) -> bool {
         self.fail_percent.0 > 0 && rng.below(100) < self.fail_percent.0 as u64
     }
 
     /// True if the service acknowledges a message whose last attempt has failed.
-    pub fn gives_up(&self) -> bool {
+    pub(crate) fn gives_up(&self) -> bool {
         self.skips || self.dead_letters.is_some()
     }
 
     /// Where a message goes after its last attempt, and the route of those copies. A route lists
     /// the services that a message has passed, so that it goes around a cycle only once.
-    pub fn onward(&self, route: &str, has_failed: bool) -> (&[Target], Name) {
+    pub(crate) fn onward(&self, route: &str, has_failed: bool) -> (&[Target], Name) {
         if has_failed {
             return (self.dead_letters.as_slice(), Name::of(route));
         }

@@ -31,7 +31,7 @@ const HEAD_START_MS: i32 = 300;
 /// A message or a storage operation takes from this time to twice as long, in ms. So a cause and
 /// its effect on another node are never in the same ms, and a step of the clock can show each.
 const LATENCY_MS: i32 = 3;
-pub const CLIENTS_MAX: usize = 24;
+pub(crate) const CLIENTS_MAX: usize = 24;
 const RECORDS_MAX: usize = 5000;
 const FACTS_MAX: usize = 200_000;
 /// The most events of a run. This also ends a run whose configs make a timer fire again and again
@@ -42,7 +42,7 @@ const FRAME_BYTES_MAX: usize = 24 << 20;
 /// Everything that exists at one moment of a run: the world, the brokers and the clients. A clone
 /// continues exactly as the original would.
 #[derive(Clone)]
-pub struct Stage {
+pub(crate) struct Stage {
     pub lab: ObservedWorld,
     pub hosts: Hosts,
     pub actors: Vec<Actor>,
@@ -59,7 +59,7 @@ impl Stage {
     /// The winner of an election depends on the seed, but the text of a lesson names brokers. So
     /// clusters are started with one seed after the other, until the last voter wins the first
     /// election.
-    pub fn boot(script: &Script) -> InputResult<Self> {
+    pub(crate) fn boot(script: &Script) -> InputResult<Self> {
         let wanted = script.cluster.voters().pop();
         for attempt in 0..BOOTS_MAX {
             let mut stage = Self::new(
@@ -128,12 +128,12 @@ impl Stage {
         })
     }
 
-    pub fn now(&self) -> i32 {
+    pub(crate) fn now(&self) -> i32 {
         self.lab.now()
     }
 
     /// The running broker that leads the quorum, unless another voter is in a later epoch.
-    pub fn controller(&self) -> Option<BrokerId> {
+    pub(crate) fn controller(&self) -> Option<BrokerId> {
         let awake = self
             .hosts
             .ids()
@@ -145,7 +145,7 @@ impl Stage {
     }
 
     /// The voters, according to the broker that has replayed most of the metadata log.
-    pub fn voters(&self) -> Vec<BrokerId> {
+    pub(crate) fn voters(&self) -> Vec<BrokerId> {
         let brokers = self.hosts.ids().filter_map(|id| self.lab.world.broker(id));
         let newest = brokers.max_by_key(|broker| broker.replayed());
         newest.map_or_else(
@@ -155,7 +155,7 @@ impl Stage {
     }
 
     /// The limit that the run has reached, if any. It can't go on then.
-    pub fn limit(&self) -> Option<&'static str> {
+    pub(crate) fn limit(&self) -> Option<&'static str> {
         let ObservedWorld {
             world,
             recorder,
@@ -183,7 +183,7 @@ impl Stage {
     }
 
     /// Lets one ms pass, with the commands of that ms.
-    pub fn tick(&mut self, commands: &[Rc<Timed>]) {
+    pub(crate) fn tick(&mut self, commands: &[Rc<Timed>]) {
         self.lab.recorder.now += 1;
         self.run_world();
 

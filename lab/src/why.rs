@@ -36,7 +36,7 @@ pub enum Link {
 type Steps<'a> = Vec<(Link, &'a Fact)>;
 
 /// The causes of a fact, the nearest first.
-pub fn why(facts: &[Rc<Fact>], id: FactId) -> Steps<'_> {
+pub(crate) fn why(facts: &[Rc<Fact>], id: FactId) -> Steps<'_> {
     let mut chain: Steps<'_> = Vec::new();
     let mut last = id;
     while chain.len() < STEPS_MAX {
@@ -63,7 +63,7 @@ pub fn why(facts: &[Rc<Fact>], id: FactId) -> Steps<'_> {
 /// Something that a partition has.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Property {
+pub(crate) enum Property {
     Leader,
     /// Every change of the partition names it.
     Isr,
@@ -73,7 +73,7 @@ pub enum Property {
 }
 
 /// The latest fact that has set a property of a partition.
-pub fn last_change<'a>(
+pub(crate) fn last_change<'a>(
     facts: &'a [Rc<Fact>],
     name: &TopicName,
     index: PartitionIndex,

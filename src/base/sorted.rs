@@ -449,15 +449,6 @@ impl<K: Ord, V> SortedMap<K, V> {
         Some(self.remove_at(run, at.ok()?).1)
     }
 
-    /// Removes a key. Returns the stored key and its value.
-    pub fn remove_entry<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(K, V)>
-    where
-        K: Borrow<Q>,
-    {
-        let (run, at) = self.find(key);
-        Some(self.remove_at(run, at.ok()?))
-    }
-
     /// The entry of a key, for reading or inserting its value.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
         let found = self.find(&key);

@@ -11,7 +11,7 @@ pub use uuid::Uuid;
 /// The topic of the Raft log, which has the cluster's metadata.
 pub const METADATA_TOPIC: &str = "__cluster_metadata";
 /// The name of the topic with groups and their offsets.
-pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
+pub(crate) const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
@@ -307,7 +307,7 @@ impl Compression {
     }
 
     /// The codec with this name in `compression.type`.
-    pub fn named(name: &str) -> Option<Compression> {
+    pub(crate) fn named(name: &str) -> Option<Compression> {
         Compression::ALL
             .into_iter()
             .find(|codec| codec.name() == name)

@@ -12,7 +12,7 @@ use bytes::{Buf, BufMut, Bytes, TryGetError};
 use crate::{Properties, Table, Value};
 
 /// How deeply tables and arrays may be nested.
-pub const DEPTH_MAX: usize = 100;
+pub(crate) const DEPTH_MAX: usize = 100;
 
 /// Why bytes can't be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl std::fmt::Display for DecodeError {
 }
 
 /// Reads `length` bytes. As with every `read_` function, the result shares the buffer of `from`.
-pub fn read_bytes(from: &mut Bytes, length: usize) -> Result<Bytes, DecodeError> {
+pub(crate) fn read_bytes(from: &mut Bytes, length: usize) -> Result<Bytes, DecodeError> {
     if length > from.len() {
         Err(DecodeError::Cut)
     } else {

@@ -16,7 +16,7 @@ use crate::recorder::Cause;
 /// Longer than a leader waits for a follower that is behind.
 const REQUEST_TIMEOUT_MS: i32 = 5000;
 
-pub fn client_options(name: &Name, brokers: Vec<BrokerId>) -> ClientOptions {
+pub(crate) fn client_options(name: &Name, brokers: Vec<BrokerId>) -> ClientOptions {
     ClientOptions {
         client_id: name.to_string(),
         bootstrap: brokers
@@ -38,7 +38,7 @@ pub struct KafkaClient<C: Client> {
 }
 
 impl<C: Client> KafkaClient<C> {
-    pub fn new(name: Name, client: C) -> Self {
+    pub(crate) fn new(name: Name, client: C) -> Self {
         Self {
             name,
             connected: ConnectedClient::new(client),
@@ -48,18 +48,18 @@ impl<C: Client> KafkaClient<C> {
         }
     }
 
-    pub fn client(&self) -> &C {
+    pub(crate) fn client(&self) -> &C {
         self.connected.machine()
     }
 
-    pub fn call(&mut self, lab: &mut ObservedWorld, call: C::Call) -> CallId {
+    pub(crate) fn call(&mut self, lab: &mut ObservedWorld, call: C::Call) -> CallId {
         self.calls += 1;
         self.give(lab, ClientInput::Call(CallId(self.calls), call));
         CallId(self.calls)
     }
 
     /// Passes on what has arrived. Returns false if it is for another client.
-    pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
+    pub(crate) fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
         self.connected
             .input_for(what)
             .map(|input| self.give(lab, input))
@@ -67,7 +67,7 @@ impl<C: Client> KafkaClient<C> {
     }
 
     /// The next result or event.
-    pub fn next(
+    pub(crate) fn next(
         &mut self,
         lab: &mut ObservedWorld,
     ) -> Option<ClientNotification<C::Reply, C::Event>> {
@@ -77,7 +77,7 @@ impl<C: Client> KafkaClient<C> {
         self.notifications.pop_front()
     }
 
-    pub fn hang_up(&mut self, lab: &mut ObservedWorld) {
+    pub(crate) fn hang_up(&mut self, lab: &mut ObservedWorld) {
         self.connected.hang_up(&mut lab.world);
     }
 
@@ -91,7 +91,12 @@ impl<C: Client> KafkaClient<C> {
 }
 
 /// Notes what a program does. It is the cause of what the program's client does next.
-pub fn note(lab: &mut ObservedWorld, program: &Name, record: Option<RecordId>, what: FactKind) {
+pub(crate) fn note(
+    lab: &mut ObservedWorld,
+    program: &Name,
+    record: Option<RecordId>,
+    what: FactKind,
+) {
     let fact = lab.recorder.note(
         Node::Client(program.clone()),
         record.into_iter().collect(),
@@ -101,7 +106,7 @@ pub fn note(lab: &mut ObservedWorld, program: &Name, record: Option<RecordId>, w
 }
 
 /// Notes an error that a client has reported to its program.
-pub fn fail(
+pub(crate) fn fail(
     lab: &mut ObservedWorld,
     program: &Name,
     record: Option<RecordId>,

@@ -27,11 +27,12 @@ use sender::Sender;
 use status::Status;
 use worker::Worker;
 
-pub use kafka_client::{KafkaClient, client_options};
+pub use kafka_client::KafkaClient;
+pub(crate) use kafka_client::client_options;
 
 /// A named producer or consumer of a run. It outlives its program, which can crash and start again.
 #[derive(Clone)]
-pub struct Actor {
+pub(crate) struct Actor {
     pub name: Name,
     pub topic: Name,
     pub spec: Spec,
@@ -61,7 +62,7 @@ enum Program {
 
 impl Actor {
     /// An actor that has not started yet.
-    pub fn new(spec: Spec) -> Self {
+    pub(crate) fn new(spec: Spec) -> Self {
         let (name, topic, pace, count) = match &spec {
             Spec::Producer(spec) => (
                 spec.client.clone(),
@@ -91,14 +92,14 @@ impl Actor {
         }
     }
 
-    pub fn service(&self) -> &Service {
+    pub(crate) fn service(&self) -> &Service {
         match &self.spec {
             Spec::Producer(spec) => &spec.service,
             Spec::Consumer(spec) => &spec.service,
         }
     }
 
-    pub fn group(&self) -> Option<&Name> {
+    pub(crate) fn group(&self) -> Option<&Name> {
         if let Spec::Consumer(spec) = &self.spec {
             Some(&spec.group)
         } else {
@@ -107,7 +108,7 @@ impl Actor {
     }
 
     /// True while it has records to send, results to wait for, or a record to process.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         match &self.program {
             Some(Program::Sender(sender)) => self.status.has_more() || !sender.writer.is_idle(),
             _ => self.status.working.is_some(),
@@ -115,7 +116,7 @@ impl Actor {
     }
 
     /// True if it has fetched a record, and is still going to process it.
-    pub fn holds(&self, record: RecordId) -> bool {
+    pub(crate) fn holds(&self, record: RecordId) -> bool {
         let Some(Program::Reader(reader)) = &self.program else {
             return false;
         };
@@ -127,7 +128,7 @@ impl Actor {
     }
 
     /// Kafka's name for the error that makes a producer retry.
-    pub fn retry_error(&self, lab: &ObservedWorld) -> Option<String> {
+    pub(crate) fn retry_error(&self, lab: &ObservedWorld) -> Option<String> {
         let Some(Program::Sender(sender)) = &self.program else {
             return None;
         };
@@ -140,7 +141,7 @@ impl Actor {
             .map(wire_name)
     }
 
-    pub fn change(&mut self, lab: &mut ObservedWorld, to: Process) -> CommandResult {
+    pub(crate) fn change(&mut self, lab: &mut ObservedWorld, to: Process) -> CommandResult {
         use Process::*;
         self.status.state.allows(&self.name, to)?;
         self.status.state = to;
@@ -153,7 +154,7 @@ impl Actor {
         Ok(())
     }
 
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         lab: &mut ObservedWorld,
         key: Option<Name>,
@@ -171,7 +172,7 @@ impl Actor {
     }
 
     /// Checks that it can seek, and returns its partitions.
-    pub fn seekable(&self) -> CommandResult<Vec<i32>> {
+    pub(crate) fn seekable(&self) -> CommandResult<Vec<i32>> {
         match &self.program {
             Some(Program::Reader(_)) if !self.status.partitions.is_empty() => {
                 Ok(self.status.partitions.clone())
@@ -184,14 +185,14 @@ impl Actor {
         }
     }
 
-    pub fn seek(&mut self, lab: &mut ObservedWorld, partition: i32, offset: i64) {
+    pub(crate) fn seek(&mut self, lab: &mut ObservedWorld, partition: i32, offset: i64) {
         if let Some(Program::Reader(reader)) = &mut self.program {
             reader.seek(lab, partition, offset);
         }
     }
 
     /// Takes what has arrived. Returns false if it is for somebody else.
-    pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
+    pub(crate) fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
         let closed = ToClient::Closed(what.conn());
         let what = if self.breaks_connection(lab, what) {
             &closed
@@ -215,7 +216,7 @@ impl Actor {
     }
 
     /// Does what is due.
-    pub fn act(&mut self, lab: &mut ObservedWorld) {
+    pub(crate) fn act(&mut self, lab: &mut ObservedWorld) {
         if let Some(spec) = self.next.take_if(|_| self.program.is_none()) {
             let done = self.status.done;
             *self = Self::new(spec);

@@ -41,7 +41,7 @@ pub struct Task {
 }
 
 impl Processor {
-    pub fn new(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
+    pub(crate) fn new(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
         let writer = spec.written().next().map(|_| {
             let id = spec.client.to_string();
             let timeout = duration(TRANSACTION_TIMEOUT_MS);
@@ -67,7 +67,7 @@ impl Processor {
         processor
     }
 
-    pub fn put(&mut self, lab: &ObservedWorld, batch: &FetchedBatch, first: u64) {
+    pub(crate) fn put(&mut self, lab: &ObservedWorld, batch: &FetchedBatch, first: u64) {
         let tp = TopicPartition::new(batch.topic.clone(), batch.partition);
         self.tasks.extend(
             batch
@@ -101,7 +101,7 @@ impl Processor {
 
     /// Works on the first task. Returns it after its last attempt, as poison if it must not be
     /// acknowledged.
-    pub fn work(&mut self, lab: &mut ObservedWorld, status: &mut Status) -> Option<Task> {
+    pub(crate) fn work(&mut self, lab: &mut ObservedWorld, status: &mut Status) -> Option<Task> {
         let Task {
             record,
             place,
@@ -212,7 +212,7 @@ impl Processor {
     }
 
     /// Takes its producer's results. Returns true once everything that it has written is stored.
-    pub fn flush(&mut self, lab: &mut ObservedWorld, status: &mut Status) -> bool {
+    pub(crate) fn flush(&mut self, lab: &mut ObservedWorld, status: &mut Status) -> bool {
         let Some(writer) = &mut self.writer else {
             return true;
         };
@@ -224,20 +224,20 @@ impl Processor {
         writer.is_idle() && !writer.has_failed
     }
 
-    pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
+    pub(crate) fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
         self.writer
             .as_mut()
             .is_some_and(|writer| writer.kafka_client.take(lab, what))
     }
 
-    pub fn close(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
+    pub(crate) fn close(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         self.writer
             .iter_mut()
             .for_each(|writer| writer.hang_up(lab));
         self.assign(lab, status, Vec::new());
     }
 
-    pub fn hear(&self, lab: &mut ObservedWorld, status: &mut Status, event: ConsumerEvent) {
+    pub(crate) fn hear(&self, lab: &mut ObservedWorld, status: &mut Status, event: ConsumerEvent) {
         match event {
             ConsumerEvent::Assigned { partitions, .. } => {
                 self.assign(

@@ -29,12 +29,12 @@ use crate::observed::ObservedWorld;
 
 const SESSION_TIMEOUT_MS: i32 = 2000;
 const HEARTBEAT_MS: i32 = 300;
-pub const FETCH_WAIT_MS: i32 = 500;
-pub const POLL_WAIT_MS: i32 = 100;
+pub(crate) const FETCH_WAIT_MS: i32 = 500;
+pub(crate) const POLL_WAIT_MS: i32 = 100;
 
 /// A running member of a consumer group.
 #[derive(Clone)]
-pub struct Reader {
+pub(crate) struct Reader {
     pub kafka_client: KafkaClient<Consumer>,
     pub processor: Processor,
     topic: TopicName,
@@ -58,7 +58,7 @@ enum Phase {
 }
 
 impl Reader {
-    pub fn start(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
+    pub(crate) fn start(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
         let topic = TopicName::from(&*spec.topic);
         let mut kafka_client =
             KafkaClient::new(spec.client.clone(), Consumer::new(options(lab, &spec)));
@@ -81,7 +81,7 @@ impl Reader {
         }
     }
 
-    pub fn seek(&mut self, lab: &mut ObservedWorld, partition: i32, offset: i64) {
+    pub(crate) fn seek(&mut self, lab: &mut ObservedWorld, partition: i32, offset: i64) {
         self.kafka_client.call(
             lab,
             ConsumerCall::Seek {
@@ -92,7 +92,7 @@ impl Reader {
         );
     }
 
-    pub fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
+    pub(crate) fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         self.listen(lab, status);
         if self.processor.flush(lab, status)
             && self.awaited.is_none()

@@ -20,7 +20,7 @@ pub struct Sender {
 }
 
 impl Sender {
-    pub fn start(lab: &mut ObservedWorld, spec: Rc<ProducerSpec>) -> Self {
+    pub(crate) fn start(lab: &mut ObservedWorld, spec: Rc<ProducerSpec>) -> Self {
         let bootstrap_ids = spec
             .bootstrap
             .as_ref()
@@ -46,7 +46,7 @@ impl Sender {
         }
     }
 
-    pub fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
+    pub(crate) fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         if status.has_more()
             && self
                 .last_sent_at
@@ -69,7 +69,7 @@ impl Sender {
         }
     }
 
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         lab: &mut ObservedWorld,
         status: &mut Status,

@@ -28,7 +28,7 @@ pub struct Status {
 }
 
 impl Status {
-    pub fn count_processed(&mut self, record: RecordId, is_again: bool) {
+    pub(crate) fn count_processed(&mut self, record: RecordId, is_again: bool) {
         const RECEIVED_MAX: usize = 12;
         self.done += 1;
         self.received.push_front((record, is_again));
@@ -36,7 +36,7 @@ impl Status {
     }
 
     /// True while a producer has records to send.
-    pub fn has_more(&self) -> bool {
+    pub(crate) fn has_more(&self) -> bool {
         self.state == Process::Running && self.count.is_none_or(|count| self.done < count)
     }
 }

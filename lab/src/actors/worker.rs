@@ -26,7 +26,7 @@ pub struct Worker {
 }
 
 impl Worker {
-    pub fn start(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
+    pub(crate) fn start(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
         let consumer = ShareConsumer::new(ShareOptions {
             client: client_options(&spec.client, lab.world.ids()),
             group_id: spec.group.to_string(),
@@ -51,7 +51,7 @@ impl Worker {
         }
     }
 
-    pub fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
+    pub(crate) fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         self.handle_notifications(lab, status);
         if self.finished.is_none() {
             self.finished = self.processor.work(lab, status);

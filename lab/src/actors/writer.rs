@@ -17,10 +17,10 @@ use crate::ledger::{Entry, SendOutcome};
 use crate::observed::ObservedWorld;
 
 /// The value of a record that no consumer can process.
-pub const POISON: &str = "poison";
+pub(crate) const POISON: &str = "poison";
 
 /// Kafka's defaults, but for a shorter timeout and no linger.
-pub fn producer_options(name: &Name, brokers: Vec<BrokerId>) -> ProducerOptions {
+pub(crate) fn producer_options(name: &Name, brokers: Vec<BrokerId>) -> ProducerOptions {
     ProducerOptions {
         client: client_options(name, brokers),
         idempotent: true,
@@ -45,7 +45,7 @@ pub struct RecordWriter {
 }
 
 /// A record to send.
-pub struct Draft {
+pub(crate) struct Draft {
     pub topic: TopicName,
     pub number: i32,
     pub key: Option<Name>,
@@ -55,7 +55,7 @@ pub struct Draft {
 }
 
 impl RecordWriter {
-    pub fn new(lab: &mut ObservedWorld, acks: Acks, options: ProducerOptions) -> Self {
+    pub(crate) fn new(lab: &mut ObservedWorld, acks: Acks, options: ProducerOptions) -> Self {
         let kafka_client = KafkaClient::new(
             Name::of(&options.client.client_id),
             Producer::new(options, lab.rng.next_u64()),
@@ -68,15 +68,15 @@ impl RecordWriter {
         }
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.calls.is_empty()
     }
 
-    pub fn call(&mut self, lab: &mut ObservedWorld, call: ProducerCall) {
+    pub(crate) fn call(&mut self, lab: &mut ObservedWorld, call: ProducerCall) {
         self.calls.insert(self.kafka_client.call(lab, call), None);
     }
 
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         lab: &mut ObservedWorld,
         Draft {
@@ -127,7 +127,7 @@ impl RecordWriter {
     }
 
     /// Takes results.
-    pub fn act(&mut self, lab: &mut ObservedWorld) {
+    pub(crate) fn act(&mut self, lab: &mut ObservedWorld) {
         while let Some(notification) = self.kafka_client.next(lab) {
             let ClientNotification::Reply(call, result) = notification else {
                 continue;
@@ -149,7 +149,7 @@ impl RecordWriter {
         }
     }
 
-    pub fn hang_up(&mut self, lab: &mut ObservedWorld) {
+    pub(crate) fn hang_up(&mut self, lab: &mut ObservedWorld) {
         self.kafka_client.hang_up(lab);
         self.calls
             .values()

@@ -18,12 +18,12 @@ use crate::observed::ObservedWorld;
 use crate::operator::{OPERATOR, refuse};
 
 /// The most exchanges, and the most queues.
-pub const NAMES_MAX: usize = 8;
-pub const BINDINGS_MAX: usize = 32;
+pub(crate) const NAMES_MAX: usize = 8;
+pub(crate) const BINDINGS_MAX: usize = 32;
 
 /// The run's AMQP admin client, with the declarations that it has yet to send.
 #[derive(Clone)]
-pub struct Admin {
+pub(crate) struct Admin {
     pub connection: Connection,
     /// Each with its command. The first one is sent while the channel is open.
     calls: VecDeque<(FactId, Method)>,
@@ -36,7 +36,7 @@ pub struct Admin {
 }
 
 impl Admin {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let (calls, is_open, is_sent, exchanges, queues, bindings) = Default::default();
         Self {
             connection: Connection::new(Name::of(OPERATOR), ProtocolKind::Amqp),
@@ -49,11 +49,15 @@ impl Admin {
         }
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.calls.is_empty()
     }
 
-    pub fn declare_exchange(&mut self, command: FactId, spec: &ExchangeSpec) -> CommandResult {
+    pub(crate) fn declare_exchange(
+        &mut self,
+        command: FactId,
+        spec: &ExchangeSpec,
+    ) -> CommandResult {
         admit(&mut self.exchanges, spec.exchange.clone(), NAMES_MAX)?;
         let method =
             methods::declare_exchange(&spec.exchange, spec.r#type.name(), Table::default());
@@ -61,7 +65,7 @@ impl Admin {
         Ok(())
     }
 
-    pub fn declare_queue(&mut self, command: FactId, spec: &QueueSpec) -> CommandResult {
+    pub(crate) fn declare_queue(&mut self, command: FactId, spec: &QueueSpec) -> CommandResult {
         self.knows(spec.dead_letter_exchange.as_ref(), None)?;
         admit(&mut self.queues, spec.queue.clone(), NAMES_MAX)?;
         // A key alone names a queue behind the default exchange.
@@ -96,7 +100,7 @@ impl Admin {
         Ok(())
     }
 
-    pub fn bind(
+    pub(crate) fn bind(
         &mut self,
         command: FactId,
         BindingSpec {
@@ -116,7 +120,7 @@ impl Admin {
         Ok(())
     }
 
-    pub fn unbind(
+    pub(crate) fn unbind(
         &mut self,
         command: FactId,
         BindingSpec {
@@ -141,7 +145,7 @@ impl Admin {
     }
 
     /// Fails unless earlier commands have declared these.
-    pub fn knows(&self, exchange: Option<&Name>, queue: Option<&Name>) -> CommandResult {
+    pub(crate) fn knows(&self, exchange: Option<&Name>, queue: Option<&Name>) -> CommandResult {
         if let Some(exchange) = exchange.filter(|name| !self.exchanges.contains(name)) {
             return Err(coded!(
                 "labNoExchange",
@@ -156,7 +160,7 @@ impl Admin {
     }
 
     /// Takes results, and sends the next call. After a lost connection the open call is sent again.
-    pub fn act(&mut self, lab: &mut ObservedWorld, host: &mut Host) {
+    pub(crate) fn act(&mut self, lab: &mut ObservedWorld, host: &mut Host) {
         while let Some(connection_event) = self.connection.next() {
             match connection_event {
                 ConnectionEvent::Opened => self.is_open = true,

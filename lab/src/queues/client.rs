@@ -38,7 +38,7 @@ pub enum Spec {
 }
 
 impl Spec {
-    pub fn service(&self) -> &Service {
+    pub(crate) fn service(&self) -> &Service {
         match self {
             Self::Publisher(spec) => &spec.service,
             Self::Worker(spec) => &spec.service,
@@ -46,7 +46,7 @@ impl Spec {
     }
 
     /// True for a sender or a receiver.
-    pub fn is_jms(&self) -> bool {
+    pub(crate) fn is_jms(&self) -> bool {
         match self {
             Self::Publisher(spec) => spec.jms.is_some(),
             Self::Worker(spec) => spec.jms.is_some(),
@@ -61,7 +61,7 @@ enum Program {
 }
 
 /// What a client acts on.
-pub struct Context<'a> {
+pub(crate) struct Context<'a> {
     pub lab: &'a mut ObservedWorld,
     pub host: &'a mut Host,
     pub ledger: &'a mut Ledger,
@@ -73,7 +73,7 @@ pub struct Context<'a> {
 
 impl Client {
     /// A client that has not started yet.
-    pub fn new(spec: Spec) -> Self {
+    pub(crate) fn new(spec: Spec) -> Self {
         let (name, pace, count) = match &spec {
             Spec::Publisher(spec) => (spec.client.clone(), spec.every_ms, spec.count),
             Spec::Worker(spec) => (spec.client.clone(), spec.work_ms, None),
@@ -97,7 +97,7 @@ impl Client {
     }
 
     /// A worker's deliveries. It works on the first one.
-    pub fn tasks(&self) -> impl Iterator<Item = &Task> {
+    pub(crate) fn tasks(&self) -> impl Iterator<Item = &Task> {
         let worker = self
             .running
             .iter()
@@ -109,7 +109,7 @@ impl Client {
     }
 
     /// True while it has messages to publish, confirms to wait for, or a delivery to work on.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         match &self.running {
             Some((Program::Publisher(publisher), _)) => {
                 self.status.has_more() || !publisher.is_idle()
@@ -118,7 +118,7 @@ impl Client {
         }
     }
 
-    pub fn change(&mut self, at: &mut Context<'_>, to: Process) -> CommandResult {
+    pub(crate) fn change(&mut self, at: &mut Context<'_>, to: Process) -> CommandResult {
         self.status.state.allows(&self.status.name, to)?;
         self.status.state = to;
         self.status.changed = at
@@ -139,7 +139,12 @@ impl Client {
         Ok(())
     }
 
-    pub fn send(&mut self, command: FactId, key: Option<Name>, content: Content) -> CommandResult {
+    pub(crate) fn send(
+        &mut self,
+        command: FactId,
+        key: Option<Name>,
+        content: Content,
+    ) -> CommandResult {
         match &mut self.running {
             Some((Program::Publisher(publisher), _)) if content != Content::Tombstone => {
                 publisher.send(key, content, command);
@@ -155,7 +160,7 @@ impl Client {
     }
 
     /// Why a command that is only for Kafka's clients is refused.
-    pub fn not_kafka(&self) -> coded::Coded {
+    pub(crate) fn not_kafka(&self) -> coded::Coded {
         coded!(
             "labNotKafka",
             "this is for Kafka's clients, and {name} is a client of queues",
@@ -164,14 +169,14 @@ impl Client {
     }
 
     /// Takes what has arrived. Returns false if it is for somebody else.
-    pub fn take(&mut self, host: &mut Host, now: i32, host_event: &HostEvent) -> bool {
+    pub(crate) fn take(&mut self, host: &mut Host, now: i32, host_event: &HostEvent) -> bool {
         self.running
             .as_mut()
             .is_some_and(|(_, connection)| connection.take(host, now, host_event))
     }
 
     /// Does what is due.
-    pub fn act(&mut self, at: &mut Context<'_>) {
+    pub(crate) fn act(&mut self, at: &mut Context<'_>) {
         if let Some(spec) = self.next.take_if(|_| self.running.is_none()) {
             let done = self.status.done;
             *self = Self::new(spec);

@@ -18,7 +18,7 @@ const RECONNECT_MS: i32 = 200;
 
 /// An event that a connection reports to its program.
 #[derive(Clone)]
-pub enum ConnectionEvent {
+pub(crate) enum ConnectionEvent {
     /// The channel is open, or CONNECTED has come.
     Opened,
     Received(Box<Received>),
@@ -31,7 +31,7 @@ pub enum ConnectionEvent {
 
 /// A connection to the queue server that reopens itself.
 #[derive(Clone)]
-pub struct Connection {
+pub(crate) struct Connection {
     name: Name,
     protocol: ProtocolKind,
     open: Option<(SocketId, Wire)>,
@@ -48,7 +48,7 @@ enum Wire {
 }
 
 impl Connection {
-    pub fn new(name: Name, protocol: ProtocolKind) -> Self {
+    pub(crate) fn new(name: Name, protocol: ProtocolKind) -> Self {
         Self {
             name,
             protocol,
@@ -59,7 +59,7 @@ impl Connection {
     }
 
     /// Connects if that is due.
-    pub fn connect(&mut self, host: &mut Host, now: i32) {
+    pub(crate) fn connect(&mut self, host: &mut Host, now: i32) {
         if self.open.is_none() && self.connect_at <= now {
             let wire = if matches!(self.protocol, ProtocolKind::Stomp) {
                 Wire::Stomp(StompClient::new(&self.name))
@@ -75,27 +75,27 @@ impl Connection {
         }
     }
 
-    pub fn send(&mut self, method: &Method) {
+    pub(crate) fn send(&mut self, method: &Method) {
         if let Some((_, Wire::Amqp(client))) = &mut self.open {
             client.send(CHANNEL, method);
         }
     }
 
-    pub fn publish(&mut self, message: &Message) {
+    pub(crate) fn publish(&mut self, message: &Message) {
         if let Some((_, Wire::Amqp(client))) = &mut self.open {
             client.publish(CHANNEL, message, false);
         }
     }
 
     /// Writes frames, if this is an open connection of STOMP.
-    pub fn write(&mut self, frames: impl FnOnce(&mut StompClient)) {
+    pub(crate) fn write(&mut self, frames: impl FnOnce(&mut StompClient)) {
         if let Some((_, Wire::Stomp(client))) = &mut self.open {
             frames(client);
         }
     }
 
     /// Writes what was sent into the socket.
-    pub fn flush(&mut self, host: &mut Host, now: i32) {
+    pub(crate) fn flush(&mut self, host: &mut Host, now: i32) {
         let Some((socket, wire)) = &mut self.open else {
             return;
         };
@@ -109,7 +109,7 @@ impl Connection {
     }
 
     /// Closes the socket, as the end of the program's process does.
-    pub fn hang_up(&mut self, host: &mut Host, now: i32) {
+    pub(crate) fn hang_up(&mut self, host: &mut Host, now: i32) {
         self.flush(host, now);
         if let Some((socket, _)) = self.open.take() {
             host.close(instant(now), socket);
@@ -117,7 +117,7 @@ impl Connection {
     }
 
     /// Takes what has arrived. Returns false if it is for another connection.
-    pub fn take(&mut self, host: &mut Host, now: i32, host_event: &HostEvent) -> bool {
+    pub(crate) fn take(&mut self, host: &mut Host, now: i32, host_event: &HostEvent) -> bool {
         let Some((own, wire)) = &mut self.open else {
             return false;
         };
@@ -182,7 +182,7 @@ impl Connection {
     }
 
     /// The next thing that has happened.
-    pub fn next(&mut self) -> Option<ConnectionEvent> {
+    pub(crate) fn next(&mut self) -> Option<ConnectionEvent> {
         self.events.pop_front()
     }
 }

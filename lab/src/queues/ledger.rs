@@ -14,13 +14,13 @@ use crate::fact::{FactId, FactKind, Node};
 use crate::recorder::{Cause, Recorder};
 
 /// The queue server's name in facts. No client can have it.
-pub const SERVER: &str = "queue server";
+pub(crate) const SERVER: &str = "queue server";
 /// A topic of JMS is a routing key of this exchange.
 const TOPIC_EXCHANGE: &str = "amq.topic";
 
 /// What is counted for each message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Counter {
+pub(crate) enum Counter {
     Published,
     Republished,
     Confirmed,
@@ -48,7 +48,7 @@ struct CountKey {
 
 /// A message as it was first published.
 #[derive(Clone)]
-pub struct Entry {
+pub(crate) struct Entry {
     publisher: Name,
     pub at: i32,
     /// Empty for none.
@@ -59,7 +59,7 @@ pub struct Entry {
 
 /// What is known of each message of a run.
 #[derive(Clone, Default)]
-pub struct Ledger {
+pub(crate) struct Ledger {
     /// Message #1 is the first.
     pub messages: Vec<Entry>,
     counts: BTreeMap<Counter, BTreeMap<CountKey, usize>>,
@@ -89,14 +89,14 @@ pub struct Ledger {
 }
 
 /// The reverse of `Ledger::body_of`.
-pub fn number_in(body: &str) -> Option<i32> {
+pub(crate) fn number_in(body: &str) -> Option<i32> {
     body.strip_prefix('#')?.split(' ').next()?.parse().ok()
 }
 
 impl Ledger {
     /// The counted messages whose publisher, queue or worker is `chosen`, each as often as it was
     /// counted.
-    pub fn counted(&self, what: Counter, chosen: impl Fn(&str) -> bool) -> Vec<i32> {
+    pub(crate) fn counted(&self, what: Counter, chosen: impl Fn(&str) -> bool) -> Vec<i32> {
         let is_chosen = |CountKey {
                              number,
                              queue,
@@ -119,11 +119,11 @@ impl Ledger {
             .collect()
     }
 
-    pub fn publisher_of(&self, number: i32) -> Option<&Name> {
+    pub(crate) fn publisher_of(&self, number: i32) -> Option<&Name> {
         self.entry(number).map(|entry| &entry.publisher)
     }
 
-    pub fn key_of(&self, number: i32) -> Option<&Name> {
+    pub(crate) fn key_of(&self, number: i32) -> Option<&Name> {
         self.entry(number)
             .map(|entry| &entry.key)
             .filter(|key| !key.is_empty())
@@ -131,7 +131,7 @@ impl Ledger {
 
     /// The keys whose last message went to `worker`. They include the message groups that it owns,
     /// of which the server reports only the number.
-    pub fn keys_last_delivered_to(&self, worker: &Name) -> Vec<&Name> {
+    pub(crate) fn keys_last_delivered_to(&self, worker: &Name) -> Vec<&Name> {
         self.last_receivers
             .iter()
             .filter(|(_, last)| *last == worker)
@@ -140,7 +140,7 @@ impl Ledger {
     }
 
     /// `#3`, or from a sender `#3 ann price=120`.
-    pub fn body_of(&self, number: i32) -> String {
+    pub(crate) fn body_of(&self, number: i32) -> String {
         format!(
             "#{number}{}",
             self.entry(number)
@@ -154,13 +154,13 @@ impl Ledger {
     }
 
     /// The server's id of a message; 0 if it was never in the queue.
-    pub fn id_of(&self, number: i32, queue: &Name) -> u64 {
+    pub(crate) fn id_of(&self, number: i32, queue: &Name) -> u64 {
         self.ids.get(&(number, queue.clone())).copied().unwrap_or(0)
     }
 
     /// How many times a message was delivered from a queue. The server's flag `redelivered` does
     /// not tell: after a restart, it is set for every message that the server has loaded.
-    pub fn deliveries_of(&self, number: i32, queue: &str) -> usize {
+    pub(crate) fn deliveries_of(&self, number: i32, queue: &str) -> usize {
         self.deliveries
             .get(&(number, Name::of(queue)))
             .copied()
@@ -168,13 +168,13 @@ impl Ledger {
     }
 
     /// The number of the message that a queue holds under the server's `id`.
-    pub fn number_of(&self, queue: &str, id: u64) -> Option<i32> {
+    pub(crate) fn number_of(&self, queue: &str, id: u64) -> Option<i32> {
         self.held.get(&(Name::of(queue), id)).copied()
     }
 
     /// Enters a publisher's message with this `index`, and returns its number. `cause` is its
     /// command, or its publisher's start.
-    pub fn publish(
+    pub(crate) fn publish(
         &mut self,
         to: &mut Recorder,
         spec: &PublisherSpec,
@@ -217,7 +217,7 @@ impl Ledger {
     }
 
     /// `cause` is the server's end.
-    pub fn republish(
+    pub(crate) fn republish(
         &mut self,
         to: &mut Recorder,
         publisher: &Name,
@@ -229,14 +229,20 @@ impl Ledger {
         self.note(to, publisher, cause, number, None, Step::Republished);
     }
 
-    pub fn confirm(&mut self, to: &mut Recorder, publisher: &Name, number: i32) {
+    pub(crate) fn confirm(&mut self, to: &mut Recorder, publisher: &Name, number: i32) {
         self.forget(Counter::Unconfirmed, number, None);
         self.count(Counter::Confirmed, number, None, None);
         self.note(to, publisher, None, number, None, Step::Confirmed);
     }
 
     /// Returns true if the message was finished from this queue before.
-    pub fn finish(&mut self, to: &mut Recorder, worker: &Name, number: i32, queue: &Name) -> bool {
+    pub(crate) fn finish(
+        &mut self,
+        to: &mut Recorder,
+        worker: &Name,
+        number: i32,
+        queue: &Name,
+    ) -> bool {
         let is_again = self.has(Counter::Finished, number, Some(queue));
         let what = if is_again {
             Counter::FinishedAgain
@@ -268,7 +274,7 @@ impl Ledger {
     }
 
     /// `requeue` is `None` if the server hears nothing of it.
-    pub fn reject(
+    pub(crate) fn reject(
         &mut self,
         to: &mut Recorder,
         worker: &Name,
@@ -288,13 +294,19 @@ impl Ledger {
     }
 
     /// A worker has given a message up, and nobody keeps it.
-    pub fn abandon(&mut self, to: &mut Recorder, worker: &Name, number: i32, queue: &Name) {
+    pub(crate) fn abandon(&mut self, to: &mut Recorder, worker: &Name, number: i32, queue: &Name) {
         let cause = self.last.get(&(number, Some(queue.clone()))).copied();
         self.lose(to, worker, cause, vec![(number, Some(queue.clone()))]);
     }
 
     /// A worker sends a copy of a delivery, which keeps its number.
-    pub fn forward(&mut self, to: &mut Recorder, spec: &WorkerSpec, number: i32, target: &Name) {
+    pub(crate) fn forward(
+        &mut self,
+        to: &mut Recorder,
+        spec: &WorkerSpec,
+        number: i32,
+        target: &Name,
+    ) {
         self.forwarding.insert((number, spec.queue.clone()));
         let cause = self.last.get(&(number, Some(spec.queue.clone()))).copied();
         self.note(
@@ -308,13 +320,19 @@ impl Ledger {
     }
 
     /// A worker has settled a delivery, or has done the work of one that needs no ack.
-    pub fn release(&mut self, number: i32, queue: &Name) {
+    pub(crate) fn release(&mut self, number: i32, queue: &Name) {
         self.holders.remove(&(number, queue.clone()));
         self.forwarding.remove(&(number, queue.clone()));
     }
 
     /// A worker has ended with the fact `end`. Deliveries that needed no ack end with it.
-    pub fn end_worker(&mut self, to: &mut Recorder, worker: &Name, auto_ack: bool, end: FactId) {
+    pub(crate) fn end_worker(
+        &mut self,
+        to: &mut Recorder,
+        worker: &Name,
+        auto_ack: bool,
+        end: FactId,
+    ) {
         self.ends.insert(worker.clone(), end);
         if auto_ack {
             let theirs = self.holders.extract_if(.., |_, holder| holder == worker);
@@ -327,7 +345,7 @@ impl Ledger {
 
     /// The server has ended before its deliveries without acks reached a worker, but for those that
     /// it `has`.
-    pub fn miss(
+    pub(crate) fn miss(
         &mut self,
         to: &mut Recorder,
         worker: &Name,
@@ -344,7 +362,7 @@ impl Ledger {
     }
 
     /// What a publisher, or any, has sent and the server has not routed will never arrive.
-    pub fn cut_off(&mut self, to: &mut Recorder, publisher: Option<&Name>, cause: FactId) {
+    pub(crate) fn cut_off(&mut self, to: &mut Recorder, publisher: Option<&Name>, cause: FactId) {
         let (gone, others): (BTreeSet<_>, _) = std::mem::take(&mut self.under_way)
             .into_iter()
             .partition(|number| publisher.is_none() || self.publisher_of(*number) == publisher);
@@ -359,7 +377,7 @@ impl Ledger {
 
     /// A server has loaded `found`: queue, id, and the number if the body is in memory. `end` is
     /// its predecessor's.
-    pub fn reload(
+    pub(crate) fn reload(
         &mut self,
         to: &mut Recorder,
         found: Vec<(Name, u64, Option<i32>)>,
@@ -396,7 +414,12 @@ impl Ledger {
 
     /// Enters an event of the server's trace. `worker` is the receiver of a delivery. Returns the
     /// message's number.
-    pub fn hear(&mut self, to: &mut Recorder, event: &Event, worker: Option<&Name>) -> Option<i32> {
+    pub(crate) fn hear(
+        &mut self,
+        to: &mut Recorder,
+        event: &Event,
+        worker: Option<&Name>,
+    ) -> Option<i32> {
         use Event::*;
         let (queue, message) = match event {
             Routed {
@@ -552,7 +575,7 @@ impl Ledger {
         }
     }
 
-    pub fn count(
+    pub(crate) fn count(
         &mut self,
         what: Counter,
         number: i32,

@@ -43,21 +43,21 @@ use jms::subscriptions::{Subscriptions, rename_in_scene, subject_of};
 use ledger::{Ledger, SERVER, number_in};
 use step::{QueueFact, Step};
 
-pub use admin::{BINDINGS_MAX, NAMES_MAX};
-pub use ledger::Counter;
+pub(crate) use admin::{BINDINGS_MAX, NAMES_MAX};
+pub(crate) use ledger::Counter;
 
 /// The Lab's one virtual host.
 const VHOST: &str = "/";
 /// How many events of the trace are kept for the picture's flights.
 const EVENTS_MAX: usize = 100;
 /// The most queues and topics that senders and receivers name.
-pub const DESTINATIONS_MAX: usize = 8;
+pub(crate) const DESTINATIONS_MAX: usize = 8;
 /// More messages than a queue of a run can have.
 const MESSAGES_ALL: u16 = u16::MAX;
 
 /// The queue server of a run, with its clients and their ledger.
 #[derive(Clone)]
-pub struct QueueSide {
+pub(crate) struct QueueSide {
     host: Host,
     state: Process,
     /// True once the running server has read its journal.
@@ -82,7 +82,7 @@ pub struct QueueSide {
 
 impl QueueSide {
     /// Starts the server. A frame between it and a client takes from `latency_ms` to twice as long.
-    pub fn start(lab: &mut ObservedWorld, latency_ms: i32) -> Self {
+    pub(crate) fn start(lab: &mut ObservedWorld, latency_ms: i32) -> Self {
         let mut host = Host::new(lab.rng.next_u64());
         host.latency_min = duration(latency_ms);
         host.latency_spread = duration(latency_ms);
@@ -111,11 +111,11 @@ impl QueueSide {
         side
     }
 
-    pub fn client_names(&self) -> impl Iterator<Item = &Name> {
+    pub(crate) fn client_names(&self) -> impl Iterator<Item = &Name> {
         self.clients.iter().map(|client| &client.status.name)
     }
 
-    pub fn service_of(&self, name: &Name) -> Option<&Service> {
+    pub(crate) fn service_of(&self, name: &Name) -> Option<&Service> {
         self.clients
             .iter()
             .find(|client| client.status.name == *name)
@@ -132,19 +132,19 @@ impl QueueSide {
     }
 
     /// True if a client or a queue has a name that is `chosen`.
-    pub fn has(&self, chosen: impl Fn(&str) -> bool) -> bool {
+    pub(crate) fn has(&self, chosen: impl Fn(&str) -> bool) -> bool {
         self.client_names()
             .chain(self.queue_names())
             .any(|name| chosen(name))
     }
 
     /// True while a declaration, a message or a confirm is under way.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         !self.admin.is_idle() || self.clients.iter().any(Client::is_busy)
     }
 
     /// The sum of `ready` or `unacked` over the `chosen` queues, as the server counts.
-    pub fn queue_count(&self, field: &str, chosen: impl Fn(&str) -> bool) -> i64 {
+    pub(crate) fn queue_count(&self, field: &str, chosen: impl Fn(&str) -> bool) -> i64 {
         let seen = self.seen(0);
         let queues = scene::each(&seen["queues"])
             .filter(|queue| queue["name"].as_str().map(subject_of).is_some_and(&chosen));
@@ -153,7 +153,7 @@ impl QueueSide {
 
     /// The time from the first publish to the last message that a `chosen` worker or queue has
     /// finished, in ms.
-    pub fn drain_ms(&self, chosen: impl Fn(&str) -> bool) -> i32 {
+    pub(crate) fn drain_ms(&self, chosen: impl Fn(&str) -> bool) -> i32 {
         let last = self
             .ledger
             .finished_at
@@ -166,7 +166,7 @@ impl QueueSide {
     }
 
     /// The names of the publishers, the queues and the workers.
-    pub fn subjects(&self) -> [Vec<&Name>; 3] {
+    pub(crate) fn subjects(&self) -> [Vec<&Name>; 3] {
         let (publishers, workers): (Vec<_>, Vec<_>) = self
             .clients
             .iter()
@@ -181,7 +181,7 @@ impl QueueSide {
     }
 
     /// The scene that the page draws.
-    pub fn scene(&self) -> Value {
+    pub(crate) fn scene(&self) -> Value {
         let state = match (self.state, self.host.state(self.host.newest())) {
             (Process::Running, Some(State::Running)) => "running",
             (Process::Running, Some(State::Blocked(_))) => "blocked",
@@ -201,7 +201,7 @@ impl QueueSide {
     }
 
     /// Carries out a command about queues, or about a client of queues. `id` is its fact.
-    pub fn carry_out(
+    pub(crate) fn carry_out(
         &mut self,
         lab: &mut ObservedWorld,
         id: FactId,
@@ -245,7 +245,7 @@ impl QueueSide {
     }
 
     /// Takes what has arrived from a broker. Returns false if it is for somebody else.
-    pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
+    pub(crate) fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
         lab.recorder.client = Some(Name::of(SERVER));
         let is_taken = self.host.take(&mut lab.world, what);
         self.listen(lab);
@@ -253,7 +253,7 @@ impl QueueSide {
     }
 
     /// Does what is due.
-    pub fn act(&mut self, lab: &mut ObservedWorld) {
+    pub(crate) fn act(&mut self, lab: &mut ObservedWorld) {
         lab.recorder.client = Some(Name::of(SERVER));
         lab.recorder.cause = Cause::Timer(Node::Client(Name::of(SERVER)));
         self.host.wake(&mut lab.world);

@@ -16,7 +16,7 @@ use crate::fact::{FactId, Process};
 use crate::recorder::Recorder;
 
 /// The property `type` of a message on which every worker fails.
-pub const POISON: &str = "poison";
+pub(crate) const POISON: &str = "poison";
 
 #[derive(Clone)]
 pub struct Publisher {
@@ -40,7 +40,7 @@ struct Draft {
 
 /// A message to publish, independent of the protocol.
 #[derive(Clone)]
-pub struct Outgoing {
+pub(crate) struct Outgoing {
     number: i32,
     /// Its position among its publisher's messages.
     pub index: usize,
@@ -51,7 +51,7 @@ pub struct Outgoing {
 }
 
 impl Publisher {
-    pub fn new(spec: Rc<PublisherSpec>) -> Self {
+    pub(crate) fn new(spec: Rc<PublisherSpec>) -> Self {
         let (is_open, last_published_at, drafts, unconfirmed, last_tag) = Default::default();
         Self {
             spec,
@@ -63,12 +63,12 @@ impl Publisher {
         }
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.drafts.is_empty() && self.unconfirmed.is_empty()
     }
 
     /// Publishes one more message, as soon as there is a connection.
-    pub fn send(&mut self, key: Option<Name>, content: Content, cause: FactId) {
+    pub(crate) fn send(&mut self, key: Option<Name>, content: Content, cause: FactId) {
         self.drafts.push_back(Draft {
             key,
             content,
@@ -78,7 +78,7 @@ impl Publisher {
 
     /// Handles an event of the connection. `server_end` is the fact with which the server last
     /// ended.
-    pub fn hear(
+    pub(crate) fn hear(
         &mut self,
         recorder: &mut Recorder,
         ledger: &mut Ledger,
@@ -132,7 +132,7 @@ impl Publisher {
         }
     }
 
-    pub fn act(
+    pub(crate) fn act(
         &mut self,
         recorder: &mut Recorder,
         ledger: &mut Ledger,

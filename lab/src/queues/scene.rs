@@ -9,11 +9,11 @@ use super::ledger::{Counter, Ledger};
 use super::spec::WorkerSpec;
 
 /// How many messages are drawn of each queue, each worker, and each list of those that are gone.
-pub const MESSAGES_MAX: u16 = 12;
+pub(crate) const MESSAGES_MAX: u16 = 12;
 
 /// Adds the Lab's clients to the server's own scene. A client's id is its index, so that it stays
 /// the same when the client reconnects.
-pub fn scene(server_scene: Value, clients: &[Client], ledger: &Ledger) -> Value {
+pub(crate) fn scene(server_scene: Value, clients: &[Client], ledger: &Ledger) -> Value {
     let mut producers = Vec::new();
     let mut consumers = Vec::new();
     for (id, client) in clients.iter().enumerate() {
@@ -91,7 +91,7 @@ fn add_jms(json: &mut Value, client: &Client, server_scene: &Value, ledger: &Led
 }
 
 /// The items of a list; none if it is absent.
-pub fn each(list: &Value) -> impl Iterator<Item = &Value> {
+pub(crate) fn each(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 

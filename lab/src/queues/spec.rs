@@ -33,7 +33,7 @@ choices! {
 
 impl ExchangeType {
     /// The name, as it is sent on the wire.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Direct => "direct",
             Self::Fanout => "fanout",

@@ -25,7 +25,7 @@ pub struct Status {
 }
 
 impl Status {
-    pub fn count_finished(&mut self, number: i32, is_again: bool) {
+    pub(crate) fn count_finished(&mut self, number: i32, is_again: bool) {
         const FINISHED_MAX: usize = 12;
         self.done += 1;
         self.finished.push_front((number, is_again));
@@ -33,7 +33,7 @@ impl Status {
     }
 
     /// True while a publisher has messages to send.
-    pub fn has_more(&self) -> bool {
+    pub(crate) fn has_more(&self) -> bool {
         self.state == Process::Running && self.count.is_none_or(|count| self.done < count)
     }
 }

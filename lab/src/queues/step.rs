@@ -75,7 +75,7 @@ pub enum Step {
 
 impl QueueFact {
     /// True for the server's decisions, and for what went wrong.
-    pub fn is_notable(&self) -> bool {
+    pub(crate) fn is_notable(&self) -> bool {
         use Step::*;
         !matches!(
             self.step,

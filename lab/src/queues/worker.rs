@@ -23,7 +23,7 @@ use crate::recorder::Recorder;
 use crate::service::{Kind, Target};
 
 /// The header that lists the services that a message has passed (`Service::onward`).
-pub const ROUTE: &str = "tabmq_route";
+pub(crate) const ROUTE: &str = "tabmq_route";
 /// The header with the number of retries so far.
 const RETRIES: &str = "tabmq_retries";
 
@@ -64,7 +64,7 @@ enum Tag {
 }
 
 impl Worker {
-    pub fn new(spec: Rc<WorkerSpec>) -> Self {
+    pub(crate) fn new(spec: Rc<WorkerSpec>) -> Self {
         let (tasks, since, failed_at, copies, may_send, verdict) = Default::default();
         Self {
             spec,
@@ -79,7 +79,7 @@ impl Worker {
 
     /// Handles an event of the connection. `server_end` is the recorded fact with which the server
     /// last ended.
-    pub fn hear(
+    pub(crate) fn hear(
         &mut self,
         to: &mut Recorder,
         ledger: &mut Ledger,
@@ -125,7 +125,7 @@ impl Worker {
         }
     }
 
-    pub fn act(
+    pub(crate) fn act(
         &mut self,
         to: &mut Recorder,
         ledger: &mut Ledger,

@@ -164,7 +164,7 @@ pub struct ConsumerGroupConfig {
 
 impl ConsumerGroupConfig {
     /// The configs of a group. `own`: the values set on it.
-    pub fn new(broker: &BrokerConfig, own: &SortedMap<String, String>) -> Self {
+    pub(crate) fn new(broker: &BrokerConfig, own: &SortedMap<String, String>) -> Self {
         let ms = |name| Duration::from_millis(value(broker, own, name).parse().unwrap_or_default());
         Self {
             session_timeout: ms("consumer.session.timeout.ms"),

@@ -40,7 +40,8 @@ pub use internal::{
     TRANSACTIONS_TOPIC,
 };
 pub use kind::Kind;
-pub use row::{ConfigEntry, Row, Source, Synonym};
+pub(crate) use row::Row;
+pub use row::{ConfigEntry, Source, Synonym};
 pub use topic::{
     BATCH_BYTES_MAX, TopicConfig, check_topic_configs, topic_config_kind, topic_entries,
     topic_value,

@@ -4,7 +4,7 @@ use super::{Kind, Profile};
 
 /// A config: its name, type, defaults and documentation.
 #[derive(Debug, Clone, Copy)]
-pub struct Row {
+pub(crate) struct Row {
     /// The name in Kafka.
     pub name: &'static str,
     /// The type of its values.
@@ -72,7 +72,7 @@ impl Row {
     }
 
     /// The default in `profile`.
-    pub fn default(&self, profile: Profile) -> Option<&'static str> {
+    pub(crate) fn default(&self, profile: Profile) -> Option<&'static str> {
         match profile {
             Profile::Kafka => self.defaults[0],
             Profile::Lab => self.defaults[1],

@@ -8,7 +8,7 @@ use super::*;
 enum Step {
     Insert(u8, u16),
     Remove(u8),
-    RemoveEntry(u8),
+    GetKeyValue(u8),
     Add(u8, u16),
     OrInsert(u8, u16),
     Change(u8, u16),
@@ -22,7 +22,7 @@ fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         6 => (key(), any::<u16>()).prop_map(|(key, value)| Step::Insert(key, value)),
         4 => key().prop_map(Step::Remove),
-        2 => key().prop_map(Step::RemoveEntry),
+        2 => key().prop_map(Step::GetKeyValue),
         2 => (key(), any::<u16>()).prop_map(|(key, value)| Step::Add(key, value)),
         2 => (key(), any::<u16>()).prop_map(|(key, value)| Step::OrInsert(key, value)),
         2 => (key(), any::<u16>()).prop_map(|(key, value)| Step::Change(key, value)),
@@ -49,9 +49,8 @@ proptest! {
             match step {
                 Step::Insert(key, value) => prop_assert_eq!(ours.insert(key, value), std.insert(key, value)),
                 Step::Remove(key) => prop_assert_eq!(ours.remove(&key), std.remove(&key)),
-                Step::RemoveEntry(key) => {
+                Step::GetKeyValue(key) => {
                     prop_assert_eq!(ours.get_key_value(&key), std.get_key_value(&key));
-                    prop_assert_eq!(ours.remove_entry(&key), std.remove_entry(&key));
                 }
                 Step::Add(key, value) => {
                     let sum = |there: &mut u16| *there = there.wrapping_add(value);

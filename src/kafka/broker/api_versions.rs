@@ -20,7 +20,7 @@ const SOFTWARE_VERSION: i16 = 3;
 const LEVEL_ZERO_VERSION: i16 = 4;
 
 /// The response to ApiVersions in `version`. `image` has the metadata before the offset `replayed`.
-pub fn answer(
+pub(crate) fn answer(
     request: &ApiVersionsRequest,
     version: i16,
     config: &BrokerConfig,
@@ -72,7 +72,7 @@ fn supported(
 }
 
 /// The response, in v0, to an ApiVersions request of a version that this broker does not serve.
-pub fn unsupported() -> ApiVersionsResponse {
+pub(crate) fn unsupported() -> ApiVersionsResponse {
     ApiVersionsRequest::default().refuse(0, ErrorCode::UnsupportedVersion, "")
 }
 

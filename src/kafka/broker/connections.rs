@@ -70,7 +70,7 @@ pub enum Conn {
 
 /// An instruction for the host.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ConnOutput {
+pub(crate) enum ConnOutput {
     /// Send these bytes.
     Send(Conn, Bytes),
     /// Close the connection.
@@ -80,7 +80,7 @@ pub enum ConnOutput {
 /// Identifies a request that waits for its reply, and so its position among its connection's
 /// responses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RequestSlot {
+pub(crate) struct RequestSlot {
     /// The connection.
     pub conn: Conn,
     /// Unique over all connections. If a peer closes its connection and opens another, a late reply
@@ -90,7 +90,7 @@ pub struct RequestSlot {
 
 /// A client's request that is being served.
 #[derive(Debug, Clone, Copy)]
-pub struct Request<'a> {
+pub(crate) struct Request<'a> {
     /// The user of its connection.
     pub user: &'a str,
     /// The client's id, which it chooses itself.
@@ -203,7 +203,7 @@ pub(super) fn is_poll(id: RequestId) -> bool {
 
 /// All connections of one broker. It has no `Debug`, because unread requests may contain keys.
 #[derive(Clone)]
-pub struct Connections {
+pub(crate) struct Connections {
     frame_bytes_max: usize,
     inbound: SortedMap<Conn, Inbound>,
     outbound: SortedMap<(BrokerId, Lane), Outbound>,
@@ -227,7 +227,7 @@ pub struct Connections {
 
 impl Connections {
     /// A frame larger than `frame_bytes_max` closes its connection.
-    pub fn new(frame_bytes_max: usize) -> Self {
+    pub(crate) fn new(frame_bytes_max: usize) -> Self {
         Self {
             frame_bytes_max,
             inbound: SortedMap::new(),
@@ -245,7 +245,7 @@ impl Connections {
     }
 
     /// A connection was opened. `host`: the client's address.
-    pub fn opened(&mut self, conn: Conn, host: String) {
+    pub(crate) fn opened(&mut self, conn: Conn, host: String) {
         match conn {
             Conn::Peer {
                 broker,
@@ -269,7 +269,7 @@ impl Connections {
     }
 
     /// A client has reached this broker through a listener, at the address `host`. See `endpoints`.
-    pub fn reached(&mut self, conn: Conn, listener: u8, host: String) {
+    pub(crate) fn reached(&mut self, conn: Conn, listener: u8, host: String) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
             inbound.reached = Some(ListenerAddress {
                 listener,
@@ -279,33 +279,33 @@ impl Connections {
     }
 
     /// A client has logged in.
-    pub fn logged_in(&mut self, conn: Conn, user: String) {
+    pub(crate) fn logged_in(&mut self, conn: Conn, user: String) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
             inbound.user = user.into();
         }
     }
 
     /// The user that has logged in on a connection, or `ANONYMOUS`.
-    pub fn user(&self, conn: Conn) -> StrBytes {
+    pub(crate) fn user(&self, conn: Conn) -> StrBytes {
         self.inbound
             .get(&conn)
             .map_or(ANONYMOUS.into(), |inbound| inbound.user.clone())
     }
 
     /// False for an inbound connection that was refused.
-    pub fn is_open(&self, conn: Conn) -> bool {
+    pub(crate) fn is_open(&self, conn: Conn) -> bool {
         self.inbound.contains_key(&conn)
     }
 
     /// True while a client must take some of its responses before it gets more.
-    pub fn has_full_send_buffer(&self, conn: Conn) -> bool {
+    pub(crate) fn has_full_send_buffer(&self, conn: Conn) -> bool {
         self.inbound
             .get(&conn)
             .is_some_and(|inbound| inbound.untaken > SEND_BUFFER_BYTES)
     }
 
     /// The address of a connection's client, as passed to `opened`.
-    pub fn host(&self, conn: Conn) -> &str {
+    pub(crate) fn host(&self, conn: Conn) -> &str {
         self.inbound.get(&conn).map_or("", |inbound| &inbound.host)
     }
 
@@ -334,7 +334,7 @@ impl Connections {
     }
 
     /// A connection was closed. Returns this broker's requests that will get no response.
-    pub fn closed(&mut self, conn: Conn) -> Vec<RequestId> {
+    pub(crate) fn closed(&mut self, conn: Conn) -> Vec<RequestId> {
         match conn {
             Conn::Peer {
                 broker,
@@ -360,7 +360,7 @@ impl Connections {
     }
 
     /// Takes bytes of an inbound connection; `next_request` returns the requests in them.
-    pub fn received(&mut self, conn: Conn, bytes: Bytes) {
+    pub(crate) fn received(&mut self, conn: Conn, bytes: Bytes) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
             self.unchecked_bytes += bytes.len();
             inbound.reader.push(bytes);
@@ -529,7 +529,7 @@ impl Connections {
     }
 
     /// A client's request that is being served. `None` for a peer's request.
-    pub fn client_request(&self, slot: RequestSlot) -> Option<Request<'_>> {
+    pub(crate) fn client_request(&self, slot: RequestSlot) -> Option<Request<'_>> {
         let inbound = self.inbound.get(&slot.conn)?;
         let waiting = inbound
             .waiting
@@ -550,7 +550,7 @@ impl Connections {
     }
 
     /// Serves no request of a connection before `until`.
-    pub fn throttle(&mut self, conn: Conn, until: Instant) {
+    pub(crate) fn throttle(&mut self, conn: Conn, until: Instant) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
             inbound.throttled_until = inbound.throttled_until.max(Some(until));
             self.next_deadline = earliest(self.next_deadline, Some(until));
@@ -558,7 +558,7 @@ impl Connections {
     }
 
     /// Serves no further request of a client's connection while `is_held`.
-    pub fn hold(&mut self, conn: Conn, is_held: bool) {
+    pub(crate) fn hold(&mut self, conn: Conn, is_held: bool) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
             inbound.is_held = is_held;
             self.ready.push_back(conn);
@@ -577,7 +577,7 @@ impl Connections {
     }
 
     /// Answers a request. A reply to a closed connection is dropped.
-    pub fn reply(&mut self, slot: RequestSlot, reply: Reply) {
+    pub(crate) fn reply(&mut self, slot: RequestSlot, reply: Reply) {
         let Some(inbound) = self
             .inbound
             .get_mut(&slot.conn)
@@ -596,7 +596,7 @@ impl Connections {
     }
 
     /// Sends a frame, which begins with its length, to a client.
-    pub fn send_frame(&mut self, conn: Conn, frame: Bytes) {
+    pub(crate) fn send_frame(&mut self, conn: Conn, frame: Bytes) {
         if let Some(inbound) = self
             .inbound
             .get_mut(&conn)
@@ -647,7 +647,7 @@ impl Connections {
     /// Closes a client's connection. A peer's connection stays open, because nothing would open it
     /// again. The peer matches responses by correlation id, so a missing response does not disturb
     /// the others.
-    pub fn refuse(&mut self, conn: Conn, reason: String) {
+    pub(crate) fn refuse(&mut self, conn: Conn, reason: String) {
         self.refusals.push_back(reason);
         if let Conn::Peer { .. } = conn {
             if mutated(Mutation::RefusedRequestClosesPeer) {
@@ -667,7 +667,7 @@ impl Connections {
     }
 
     /// Sends a request to a peer. Fails at once if there is no connection.
-    pub fn send(&mut self, now: Instant, request: PeerRequest) -> Result<(), PeerError> {
+    pub(crate) fn send(&mut self, now: Instant, request: PeerRequest) -> Result<(), PeerError> {
         let outbound = self
             .outbound
             .get_mut(&(request.to, request.lane))
@@ -706,7 +706,7 @@ impl Connections {
     }
 
     /// Takes a response frame (with its length prefix) of an outbound connection.
-    pub fn receive_response(
+    pub(crate) fn receive_response(
         &mut self,
         broker: BrokerId,
         lane: Lane,
@@ -734,7 +734,7 @@ impl Connections {
 
     /// Removes and returns the requests whose deadline has passed, and ends throttling that is
     /// over.
-    pub fn expire(&mut self, now: Instant) -> Vec<(BrokerId, RequestId)> {
+    pub(crate) fn expire(&mut self, now: Instant) -> Vec<(BrokerId, RequestId)> {
         let mut expired = Vec::new();
         if self.next_deadline.is_none_or(|at| at > now) {
             return expired;
@@ -762,7 +762,7 @@ impl Connections {
     }
 
     /// Lets the timeouts of heartbeats and fetches begin again at `at`.
-    pub fn renew_polls(&mut self, at: Instant) {
+    pub(crate) fn renew_polls(&mut self, at: Instant) {
         for flight in self
             .outbound
             .values_mut()
@@ -776,7 +776,7 @@ impl Connections {
     }
 
     /// True if a heartbeat or fetch that was sent or renewed before `at` has no response yet.
-    pub fn awaits_poll_since(&self, at: Instant) -> bool {
+    pub(crate) fn awaits_poll_since(&self, at: Instant) -> bool {
         let mut in_flight = self
             .outbound
             .values()
@@ -785,7 +785,7 @@ impl Connections {
     }
 
     /// True if this broker is connected with that one.
-    pub fn has_peer(&self, broker: BrokerId) -> bool {
+    pub(crate) fn has_peer(&self, broker: BrokerId) -> bool {
         self.outbound.contains_key(&(broker, Lane::Control))
     }
 
@@ -797,7 +797,7 @@ impl Connections {
     }
 
     /// The time at which `expire` must be called next.
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         self.next_deadline
     }
 
@@ -814,12 +814,12 @@ impl Connections {
     }
 
     /// The reason why this broker closed a connection.
-    pub fn pop_refusal(&mut self) -> Option<String> {
+    pub(crate) fn pop_refusal(&mut self) -> Option<String> {
         self.refusals.pop_front()
     }
 
     /// The next instruction for the host.
-    pub fn pop_output(&mut self) -> Option<ConnOutput> {
+    pub(crate) fn pop_output(&mut self) -> Option<ConnOutput> {
         self.outputs.pop_front()
     }
 }

@@ -21,7 +21,7 @@ const NOT_CONTROLLER: &str = "This broker is not the active controller.";
 
 /// The controller, and the responses that wait until its records are committed.
 #[derive(Clone)]
-pub struct ControlPlane {
+pub(crate) struct ControlPlane {
     pub(super) controller: Controller,
     /// The leader epoch in which this broker is the active controller.
     active: Option<LeaderEpoch>,

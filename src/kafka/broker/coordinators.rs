@@ -22,7 +22,7 @@ type Reads = SortedMap<TopicPartition, LocalReadId>;
 
 /// This broker's coordinators and their pending reads.
 #[derive(Clone)]
-pub struct Coordinators {
+pub(crate) struct Coordinators {
     pub(super) groups: GroupCoordinator,
     pub(super) transactions: TransactionCoordinator,
     pub(super) shares: ShareCoordinator,

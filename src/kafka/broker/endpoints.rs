@@ -41,12 +41,12 @@ fn replace_listener<T: Clone>(
 
 impl Endpoints {
     /// Sets the port of each broker on a listener.
-    pub fn set_ports(&mut self, listener: u8, ports: Vec<(BrokerId, u16)>) {
+    pub(crate) fn set_ports(&mut self, listener: u8, ports: Vec<(BrokerId, u16)>) {
         replace_listener(&mut self.ports, listener, ports.into_iter());
     }
 
     /// Sets the host of each broker that advertises one on a listener.
-    pub fn set_hosts(&mut self, listener: u8, hosts: Vec<(BrokerId, String)>) {
+    pub(crate) fn set_hosts(&mut self, listener: u8, hosts: Vec<(BrokerId, String)>) {
         replace_listener(
             &mut self.hosts,
             listener,
@@ -56,7 +56,7 @@ impl Endpoints {
 
     /// Gives the brokers in a response their addresses on the client's listener. Like Kafka, it
     /// leaves out the brokers that lack the client's listener.
-    pub fn readdress(&self, response: &mut Response, reached: &ListenerAddress) {
+    pub(crate) fn readdress(&self, response: &mut Response, reached: &ListenerAddress) {
         let port_of = |id| self.ports.get(&(reached.listener, BrokerId(id)));
         let host_of = |id| {
             self.hosts

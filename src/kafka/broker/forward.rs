@@ -27,7 +27,7 @@ const TIMED_OUT: &str = "The controller did not answer in time.";
 
 /// Requests on their way to the controller.
 #[derive(Clone, Default)]
-pub struct Forwarder {
+pub(crate) struct Forwarder {
     next: u64,
     requests: SortedMap<u64, Forwarded>,
     in_flight: SortedMap<RequestId, u64>,
@@ -68,7 +68,7 @@ impl Forwarder {
     }
 
     /// Sends the requests that are due. Answers those past their deadline with REQUEST_TIMED_OUT.
-    pub fn tick(&mut self, turn: &mut Turn<'_>, controller: Option<BrokerId>) {
+    pub(crate) fn tick(&mut self, turn: &mut Turn<'_>, controller: Option<BrokerId>) {
         self.has_controller = controller.is_some();
         let numbers: Vec<u64> = self.requests.keys().copied().collect();
         for number in numbers {
@@ -110,7 +110,7 @@ impl Forwarder {
     }
 
     /// The time at which `tick` must be called next.
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         self.requests.values().fold(None, |next, request| {
             let retry_at = request.retry_at.filter(|_| self.has_controller);
             earliest(next, earliest(retry_at, Some(request.deadline)))
@@ -118,7 +118,7 @@ impl Forwarder {
     }
 
     /// Handles the controller's response.
-    pub fn on_response(&mut self, turn: &mut Turn<'_>, id: RequestId, result: PeerResult) {
+    pub(crate) fn on_response(&mut self, turn: &mut Turn<'_>, id: RequestId, result: PeerResult) {
         let Some(number) = self.in_flight.remove(&id) else {
             return;
         };
@@ -172,7 +172,7 @@ fn envelope(
 }
 
 /// The user that `envelope` has named.
-pub fn user_of(envelope: &EnvelopeRequest) -> StrBytes {
+pub(crate) fn user_of(envelope: &EnvelopeRequest) -> StrBytes {
     let mut principal = Reader::new(envelope.request_principal.as_deref().unwrap_or_default());
     let name = principal
         .i16()
@@ -182,7 +182,7 @@ pub fn user_of(envelope: &EnvelopeRequest) -> StrBytes {
 }
 
 /// Wraps the controller's response in an Envelope response.
-pub fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
+pub(crate) fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
     let Reply::Response(response) = reply else {
         return reply;
     };

@@ -24,14 +24,14 @@ use tabmq_protocol::{ErrorCode, Response, StrBytes};
 /// The meta key under which a broker stores its epoch (int64) when it shuts down cleanly. Its next
 /// registration names this epoch, which tells the controller that no record was lost (KIP-966).
 /// After a crash the key has an older epoch or none.
-pub const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
+pub(crate) const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
 
 /// The pause between attempts while the controller does not respond, or refuses.
 const RETRY: Duration = Duration::from_millis(50);
 
 /// Registers the broker with the controller, sends its heartbeats, and asks for its shutdown.
 #[derive(Debug, Clone)]
-pub struct Lifecycle {
+pub(crate) struct Lifecycle {
     rng: Rng,
     incarnation: Uuid,
     epoch: Option<BrokerEpoch>,
@@ -55,7 +55,7 @@ pub struct Lifecycle {
 impl Lifecycle {
     /// A broker that has just started. `clean_shutdown`: what storage has under
     /// `CLEAN_SHUTDOWN_KEY`.
-    pub fn new(mut rng: Rng, now: Instant, clean_shutdown: Option<Bytes>) -> Self {
+    pub(crate) fn new(mut rng: Rng, now: Instant, clean_shutdown: Option<Bytes>) -> Self {
         let epoch = clean_shutdown
             .and_then(|bytes| Some(i64::from_be_bytes(bytes.as_ref().try_into().ok()?)));
         Self {
@@ -76,19 +76,19 @@ impl Lifecycle {
     }
 
     /// The broker epoch of this incarnation.
-    pub fn broker_epoch(&self) -> Option<BrokerEpoch> {
+    pub(crate) fn broker_epoch(&self) -> Option<BrokerEpoch> {
         self.epoch
     }
 
     /// True while this broker is registered and not fenced.
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.epoch.is_some() && !self.fenced
     }
 
     /// Registers again with a new incarnation id. The controller then elects other leaders for the
     /// partitions that this broker leads, and removes it from ISRs with other members. It rejoins
     /// them when it has caught up.
-    pub fn register_anew(&mut self, now: Instant) {
+    pub(crate) fn register_anew(&mut self, now: Instant) {
         let Some(epoch) = self.epoch.take() else {
             return;
         };
@@ -101,7 +101,7 @@ impl Lifecycle {
     }
 
     /// Asks for a controlled shutdown.
-    pub fn shut_down(&mut self, now: Instant) {
+    pub(crate) fn shut_down(&mut self, now: Instant) {
         self.want_shut_down = true;
         // The response to a heartbeat in flight must not postpone the heartbeat that asks for the
         // shutdown.
@@ -109,28 +109,28 @@ impl Lifecycle {
     }
 
     /// Stops without asking the controller.
-    pub fn halt(&mut self) {
+    pub(crate) fn halt(&mut self) {
         self.stopped = true;
         self.halted = true;
     }
 
-    pub fn is_halted(&self) -> bool {
+    pub(crate) fn is_halted(&self) -> bool {
         self.halted
     }
 
     /// True when the controller has let this broker stop, or it has halted.
-    pub fn has_stopped(&self) -> bool {
+    pub(crate) fn has_stopped(&self) -> bool {
         self.stopped
     }
 
     /// The value to store under `CLEAN_SHUTDOWN_KEY`; `None` until this broker has stopped.
-    pub fn clean_shutdown(&self) -> Option<Bytes> {
+    pub(crate) fn clean_shutdown(&self) -> Option<Bytes> {
         let epoch = self.epoch.filter(|_| self.stopped)?;
         Some(Bytes::copy_from_slice(&epoch.0.to_be_bytes()))
     }
 
     /// Sends the next registration or heartbeat at once, because there is a new controller.
-    pub fn controller_changed(&mut self, now: Instant) {
+    pub(crate) fn controller_changed(&mut self, now: Instant) {
         self.lacks_controller = false;
         self.in_flight = None;
         self.next_at = now;
@@ -138,7 +138,7 @@ impl Lifecycle {
 
     /// Sends the next heartbeat at once: this broker has replayed its registration, so the
     /// controller can unfence it.
-    pub fn caught_up(&mut self, now: Instant) {
+    pub(crate) fn caught_up(&mut self, now: Instant) {
         self.heartbeat_is_stale = self.in_flight.is_some();
         if self.fenced && self.in_flight.is_none() {
             self.next_at = now;
@@ -146,18 +146,18 @@ impl Lifecycle {
     }
 
     /// Sends the next heartbeat as soon as possible, because the controller waits for what it says.
-    pub fn beat_soon(&mut self, now: Instant) {
+    pub(crate) fn beat_soon(&mut self, now: Instant) {
         self.owes_offset = true;
         self.next_at = now;
     }
 
     /// Sets the time of the next heartbeat.
-    pub fn beat_at(&mut self, at: Instant) {
+    pub(crate) fn beat_at(&mut self, at: Instant) {
         self.next_at = at;
     }
 
     /// Sends the registration or heartbeat that is due.
-    pub fn tick(
+    pub(crate) fn tick(
         &mut self,
         turn: &mut Turn<'_>,
         config: &BrokerConfig,
@@ -206,14 +206,14 @@ impl Lifecycle {
     }
 
     /// The time at which `tick` has a request to send.
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         (!self.stopped && !self.lacks_controller && self.in_flight.is_none())
             .then_some(self.next_at)
     }
 
     /// Handles the response to a registration or heartbeat. A response to a request from before the
     /// controller changed, or from before this broker registered again, is ignored.
-    pub fn on_response(
+    pub(crate) fn on_response(
         &mut self,
         turn: &mut Turn<'_>,
         config: &BrokerConfig,

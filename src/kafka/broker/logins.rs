@@ -70,29 +70,29 @@ enum State {
 }
 
 impl Logins {
-    pub fn is_pending(&self, conn: Conn) -> bool {
+    pub(crate) fn is_pending(&self, conn: Conn) -> bool {
         self.pending.contains_key(&conn)
     }
 
     /// True if the login can't use more bytes from its client yet, and would only buffer them.
-    pub fn is_behind(&self, conn: Conn) -> bool {
+    pub(crate) fn is_behind(&self, conn: Conn) -> bool {
         self.pending
             .get(&conn)
             .is_some_and(|pending| !matches!(pending.state, State::Waits(Need::Bytes)))
     }
 
-    pub fn closed(&mut self, conn: Conn) {
+    pub(crate) fn closed(&mut self, conn: Conn) {
         self.pending.remove(&conn);
         self.offered.remove(&conn);
         self.deadlines.cancel(&conn);
     }
 
     /// The time of a pause does not count against the clients.
-    pub fn time_jumped(&mut self, late: Duration) {
+    pub(crate) fn time_jumped(&mut self, late: Duration) {
         self.deadlines.postpone(late);
     }
 
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         earliest(
             self.deadlines.next(),
             self.waiting_for_keys.front().map(|_| Instant(0)),

@@ -13,7 +13,7 @@ use super::Broker;
 
 /// Counters since the broker's start.
 #[derive(Debug, Clone, Default)]
-pub struct Metrics {
+pub(crate) struct Metrics {
     meters: Meters,
     requests: SortedMap<&'static str, RequestStats>,
     /// The API key and the arrival time of each request without a response.

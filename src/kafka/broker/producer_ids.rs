@@ -15,7 +15,7 @@ const RETRY: Duration = Duration::from_millis(50);
 
 /// The block in use, and the requests that wait for the next one.
 #[derive(Debug, Clone, Default)]
-pub struct ProducerIds {
+pub(crate) struct ProducerIds {
     block: Range<i64>,
     waiting: VecDeque<(ReplyToken, Instant)>,
     /// True if the transaction coordinator waits for an id.
@@ -26,7 +26,7 @@ pub struct ProducerIds {
 
 impl ProducerIds {
     /// Responds with an id of the block. If none is left, the request waits for the next block.
-    pub fn init(&mut self, turn: Turn<'_>, config: &BrokerConfig, token: ReplyToken) {
+    pub(crate) fn init(&mut self, turn: Turn<'_>, config: &BrokerConfig, token: ReplyToken) {
         match self.block.next() {
             Some(id) => turn.fx.reply(token, granted(id)),
             None => {
@@ -39,7 +39,7 @@ impl ProducerIds {
 
     /// An id of the block. `None` if no id is left: another block is on its way, so try again
     /// later.
-    pub fn next(&mut self, now: Instant) -> Option<ProducerId> {
+    pub(crate) fn next(&mut self, now: Instant) -> Option<ProducerId> {
         let id = self.block.next();
         self.coordinator_waits = id.is_none();
         if self.coordinator_waits {
@@ -50,7 +50,7 @@ impl ProducerIds {
 
     /// Requests a block from the controller if one is needed. Requests past their deadline get an
     /// error.
-    pub fn tick(
+    pub(crate) fn tick(
         &mut self,
         turn: &mut Turn<'_>,
         config: &BrokerConfig,
@@ -101,7 +101,7 @@ impl ProducerIds {
     }
 
     /// The time at which `tick` must be called next.
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         let retry = self
             .retry_at
             .filter(|_| self.in_flight.is_none() && self.is_needed());
@@ -109,7 +109,7 @@ impl ProducerIds {
     }
 
     /// Handles the controller's response.
-    pub fn on_response(&mut self, turn: &mut Turn<'_>, id: RequestId, result: &PeerResult) {
+    pub(crate) fn on_response(&mut self, turn: &mut Turn<'_>, id: RequestId, result: &PeerResult) {
         if self.in_flight != Some(id) {
             return;
         }

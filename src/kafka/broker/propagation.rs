@@ -44,7 +44,7 @@ struct HeldReply {
 
 impl Propagation {
     /// Holds a reply until the brokers have replayed the log up to `end`, or until the deadline.
-    pub fn hold(&mut self, deadline: Instant, end: Offset, token: ReplyToken, reply: Reply) {
+    pub(crate) fn hold(&mut self, deadline: Instant, end: Offset, token: ReplyToken, reply: Reply) {
         self.held.push(HeldReply {
             end,
             deadline,
@@ -53,7 +53,7 @@ impl Propagation {
         });
     }
 
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         self.held.iter().map(|held| held.deadline).min()
     }
 }

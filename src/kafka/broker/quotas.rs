@@ -49,7 +49,7 @@ const ANY: i8 = 2;
 
 /// The usage of all clients in the last eleven windows.
 #[derive(Debug, Clone, Default)]
-pub struct Quotas {
+pub(crate) struct Quotas {
     rates: SortedMap<(&'static str, QuotaEntity), Rate>,
     /// The number of rates after old ones were last removed.
     rates_kept: usize,
@@ -101,7 +101,7 @@ impl Rate {
 
 /// Maximum bytes of one fetch response: a larger one would be throttled even if the client had
 /// fetched nothing before.
-pub fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i32 {
+pub(crate) fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i32 {
     let quota = image.quota_of(user, client_id, CONSUMER_BYTE_RATE);
     quota.map_or(i32::MAX, |(_, limit)| {
         (limit * ((WINDOWS - 1) * WINDOW_MS / 1000) as f64) as i32
@@ -109,14 +109,18 @@ pub fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i3
 }
 
 /// True if any client has a quota for `request_percentage`.
-pub fn counts_time(image: &MetadataImage) -> bool {
+pub(crate) fn counts_time(image: &MetadataImage) -> bool {
     image.has_quota(REQUEST_PERCENTAGE)
 }
 
 impl Quotas {
     /// Records that a client's request is served in this turn. `client` returns its user and its
     /// client id.
-    pub fn serves(&mut self, image: &MetadataImage, client: impl FnOnce() -> (StrBytes, String)) {
+    pub(crate) fn serves(
+        &mut self,
+        image: &MetadataImage,
+        client: impl FnOnce() -> (StrBytes, String),
+    ) {
         match counts_time(image) {
             true => self.served.push(client()),
             false => self.served.clear(),
@@ -124,7 +128,7 @@ impl Quotas {
     }
 
     /// Counts the duration of the last turn, in equal parts for the clients that it served.
-    pub fn worked(&mut self, now: Instant, image: &MetadataImage, took: Duration) {
+    pub(crate) fn worked(&mut self, now: Instant, image: &MetadataImage, took: Duration) {
         let clients = std::mem::take(&mut self.served);
         let percent = took.as_secs_f64() * 100.0 / clients.len().max(1) as f64;
         for (user, client_id) in &clients {
@@ -139,7 +143,7 @@ impl Quotas {
 
     /// Counts the bytes of a client's produce request or fetch response. Returns the throttle time
     /// and sets it in the response. A throttled fetch returns no records and is not counted.
-    pub fn throttle(
+    pub(crate) fn throttle(
         &mut self,
         now: Instant,
         image: &MetadataImage,

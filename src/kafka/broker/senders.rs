@@ -57,7 +57,7 @@ pub(super) struct Senders {
 }
 
 impl Senders {
-    pub fn request(
+    pub(crate) fn request(
         &mut self,
         image: &MetadataImage,
         token: ReplyToken,
@@ -91,7 +91,7 @@ impl Senders {
         );
     }
 
-    pub fn answered(&mut self, image: &MetadataImage, token: ReplyToken, reply: &Reply) {
+    pub(crate) fn answered(&mut self, image: &MetadataImage, token: ReplyToken, reply: &Reply) {
         let Some((client_id, batches)) = self.waiting.remove(&token) else {
             return;
         };

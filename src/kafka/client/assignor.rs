@@ -37,7 +37,7 @@ pub enum Strategy {
 
 impl Strategy {
     /// Its name on the wire.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         match self {
             Strategy::Own(assignor) => assignor.name(),
             Strategy::Host { name, .. } => name,
@@ -56,7 +56,7 @@ pub type Assignment = SortedMap<TopicName, Vec<i32>>;
 
 impl Assignor {
     /// Its name on the wire.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Assignor::Range => "range",
             Assignor::RoundRobin => "roundrobin",
@@ -78,7 +78,7 @@ impl Assignor {
 
     /// Divides partitions among members. `counts` has the number of partitions of each topic; each
     /// member comes with its subscription. `owned` has the partitions that members still read.
-    pub fn assign(
+    pub(crate) fn assign(
         self,
         members: &SortedMap<String, Vec<TopicName>>,
         counts: &SortedMap<TopicName, i32>,

@@ -15,7 +15,7 @@ const LEAVE_ROUND_TRIPS: u32 = 4;
 
 /// A `Close` call that has no result yet, and the deadlines of its two waits.
 #[derive(Debug, Clone)]
-pub struct Closing {
+pub(crate) struct Closing {
     /// The host's call, which is answered at the end.
     pub call: CallId,
     /// The longest wait for handlers that still work on a batch.
@@ -27,7 +27,7 @@ pub struct Closing {
 
 impl Closing {
     /// Handlers have `handlers_wait` to finish.
-    pub fn new(now: Instant, call: CallId, handlers_wait: Duration, net: &Net) -> Self {
+    pub(crate) fn new(now: Instant, call: CallId, handlers_wait: Duration, net: &Net) -> Self {
         let leave_wait = LEAVE_WAIT.max(LEAVE_ROUND_TRIPS * net.round_trip());
         Self {
             call,
@@ -39,22 +39,22 @@ impl Closing {
 
     /// Records that handlers are still working. The time for leaving the group begins only when
     /// they have finished, or their own time is up.
-    pub fn handlers_work(&mut self, now: Instant) {
+    pub(crate) fn handlers_work(&mut self, now: Instant) {
         self.leave_until = now.min(self.handlers_until) + self.leave_wait;
     }
 
     /// True when the handlers' time is up.
-    pub fn handlers_are_late(&self, now: Instant) -> bool {
+    pub(crate) fn handlers_are_late(&self, now: Instant) -> bool {
         self.handlers_until <= now
     }
 
     /// True when the consumer has waited long enough.
-    pub fn is_over(&self, now: Instant) -> bool {
+    pub(crate) fn is_over(&self, now: Instant) -> bool {
         self.leave_until <= now
     }
 
     /// When `is_over` may change.
-    pub fn next_deadline(&self, now: Instant) -> Instant {
+    pub(crate) fn next_deadline(&self, now: Instant) -> Instant {
         self.leave_until.min(self.handlers_until.max(now))
     }
 }

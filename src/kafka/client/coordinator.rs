@@ -18,7 +18,7 @@ const FIRST_SHORT_PAUSE: Duration = Duration::from_millis(4);
 
 /// What has a coordinator, with FindCoordinator's `key_type`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum KeyType {
+pub(crate) enum KeyType {
     /// A consumer group.
     Group = 0,
     /// A transactional id.
@@ -27,7 +27,7 @@ pub enum KeyType {
 
 /// The broker that coordinates one group or transactional id, or the search for it.
 #[derive(Debug, Clone)]
-pub struct Coordinator {
+pub(crate) struct Coordinator {
     key_type: KeyType,
     key: StrBytes,
     request_timeout: Duration,
@@ -44,7 +44,7 @@ pub struct Coordinator {
 
 /// What a part of a client needs to send a request to its coordinator: the time, the network and
 /// the coordinator.
-pub struct Turn<'a> {
+pub(crate) struct Turn<'a> {
     /// The time.
     pub now: Instant,
     /// The client's connections and metadata.
@@ -62,7 +62,7 @@ impl Turn<'_> {
     }
 
     /// Sends a request to the coordinator, if it is known.
-    pub fn ask(
+    pub(crate) fn ask(
         &mut self,
         lane: Lane,
         body: impl Into<Request>,
@@ -87,7 +87,7 @@ impl Turn<'_> {
 
 impl Coordinator {
     /// The coordinator of this group or transactional id, not known yet.
-    pub fn new(key_type: KeyType, key: String, request_timeout: Duration) -> Self {
+    pub(crate) fn new(key_type: KeyType, key: String, request_timeout: Duration) -> Self {
         let key = StrBytes::from_string(key);
         let backoff = Backoff::default();
         let short_pause = Some(FIRST_SHORT_PAUSE);
@@ -105,12 +105,12 @@ impl Coordinator {
     }
 
     /// The group's id.
-    pub fn group_id(&self) -> messages::GroupId {
+    pub(crate) fn group_id(&self) -> messages::GroupId {
         messages::GroupId(self.key.clone())
     }
 
     /// Names the group or the transactional id in an error.
-    pub fn name_in(&self, error: ClientError) -> ClientError {
+    pub(crate) fn name_in(&self, error: ClientError) -> ClientError {
         error.about(match self.key_type {
             KeyType::Group => Resource::Group(self.key.to_string()),
             KeyType::Transaction => Resource::TransactionalId(self.key.to_string()),
@@ -118,12 +118,12 @@ impl Coordinator {
     }
 
     /// True if the coordinator's broker is known.
-    pub fn is_known(&self) -> bool {
+    pub(crate) fn is_known(&self) -> bool {
         self.broker.is_some()
     }
 
     /// Asks which broker is the coordinator, unless it is known.
-    pub fn find(&mut self, now: Instant, net: &mut Net) {
+    pub(crate) fn find(&mut self, now: Instant, net: &mut Net) {
         if self.is_known() || self.finding.is_some() || self.find_at.is_some_and(|at| at > now) {
             return;
         }
@@ -136,12 +136,12 @@ impl Coordinator {
     }
 
     /// True if this is the response to `find`.
-    pub fn finds(&self, tag: Tag) -> bool {
+    pub(crate) fn finds(&self, tag: Tag) -> bool {
         self.finding == Some(tag)
     }
 
     /// Handles the response to `find`. Returns the error, if a retry would not help.
-    pub fn on_response(
+    pub(crate) fn on_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -183,7 +183,7 @@ impl Coordinator {
     }
 
     /// Remembers a broker as the coordinator.
-    pub fn found(&mut self, net: &mut Net, id: BrokerId, host: &str, port: u16) {
+    pub(crate) fn found(&mut self, net: &mut Net, id: BrokerId, host: &str, port: u16) {
         net.learn_broker(id, host.to_owned(), port);
         self.broker = Some(id);
         self.find_at = None;
@@ -191,13 +191,13 @@ impl Coordinator {
     }
 
     /// Forgets the coordinator, because it did not answer, or said that it is not the coordinator.
-    pub fn lost(&mut self, now: Instant) {
+    pub(crate) fn lost(&mut self, now: Instant) {
         self.broker = None;
         self.find_at = Some(self.backoff.retry_at(now, BackoffPolicy::LOOKUP, self.salt));
     }
 
     /// When `find` is due.
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         self.find_at
             .filter(|_| !self.is_known() && self.finding.is_none())
     }

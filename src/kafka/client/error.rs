@@ -38,7 +38,7 @@ pub(crate) enum Reaction {
 }
 
 impl Reaction {
-    pub fn to(error: ErrorCode) -> Self {
+    pub(crate) fn to(error: ErrorCode) -> Self {
         match error {
             _ if error.is_retriable() => Self::Retry,
             ErrorCode::IllegalGeneration
@@ -59,7 +59,7 @@ impl Reaction {
     }
 
     /// True unless a member of a group recovers from the error by itself.
-    pub fn is_fatal(self) -> bool {
+    pub(crate) fn is_fatal(self) -> bool {
         matches!(self, Self::Report | Self::Stop)
     }
 }

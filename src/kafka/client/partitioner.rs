@@ -56,7 +56,7 @@ pub fn partition_of_key(key: &[u8], partitions: i32) -> i32 {
 
 /// Chooses the partitions for one topic's records without a key.
 #[derive(Debug, Clone, Default)]
-pub struct KeylessPartitioner {
+pub(crate) struct KeylessPartitioner {
     /// The partitions to choose from, in ascending order.
     partitions: Vec<i32>,
     /// The partition of the last record. If it is `None`, the next one is chosen at random.
@@ -70,12 +70,12 @@ pub struct KeylessPartitioner {
 }
 
 impl KeylessPartitioner {
-    pub fn partitions(&self) -> &[i32] {
+    pub(crate) fn partitions(&self) -> &[i32] {
         &self.partitions
     }
 
     /// Sets the partitions to choose from: at least one, in ascending order.
-    pub fn choose_among(&mut self, partitions: Vec<i32>) {
+    pub(crate) fn choose_among(&mut self, partitions: Vec<i32>) {
         self.should_advance |= self
             .current
             .is_some_and(|current| partitions.binary_search(&current).is_err());
@@ -83,7 +83,7 @@ impl KeylessPartitioner {
     }
 
     /// The partition of the next record without a key.
-    pub fn next(&mut self, strategy: Partitioner, rng: &mut Rng) -> i32 {
+    pub(crate) fn next(&mut self, strategy: Partitioner, rng: &mut Rng) -> i32 {
         let index = match self.current {
             Some(current) if strategy == Partitioner::Sticky && !self.should_advance => {
                 return current;
@@ -104,7 +104,7 @@ impl KeylessPartitioner {
 
     /// Counts a record of `size` bytes for the current partition. `batch_bytes` is the size of a
     /// full batch.
-    pub fn count_record(&mut self, size: usize, batch_bytes: usize) {
+    pub(crate) fn count_record(&mut self, size: usize, batch_bytes: usize) {
         self.records += 1;
         self.bytes += size;
         self.should_advance =
@@ -113,7 +113,7 @@ impl KeylessPartitioner {
 
     /// Reports that a partition's batch was sent. If the sticky partitioner was filling that batch,
     /// it chooses a new partition at random. Round robin keeps its order.
-    pub fn on_batch_sent(&mut self, strategy: Partitioner, partition: i32) {
+    pub(crate) fn on_batch_sent(&mut self, strategy: Partitioner, partition: i32) {
         if strategy == Partitioner::Sticky && self.current == Some(partition) {
             self.current = None;
         }

@@ -11,7 +11,7 @@ use super::net::{Net, TransactionProtocol};
 use super::{ClientError, NetError, wire_topic};
 
 /// The producer in whose name a request is sent. Its id and epoch are -1 until it has got them.
-pub struct Writer {
+pub(crate) struct Writer {
     pub transactional_id: Option<TransactionalId>,
     pub producer_id: i64,
     pub epoch: i16,
@@ -19,7 +19,7 @@ pub struct Writer {
 
 impl Writer {
     /// Asks for a producer id, or for the next epoch (KIP-360).
-    pub fn init(self, transaction_timeout_ms: i32) -> Request {
+    pub(crate) fn init(self, transaction_timeout_ms: i32) -> Request {
         InitProducerIdRequest::default()
             .with_transactional_id(self.transactional_id)
             .with_transaction_timeout_ms(transaction_timeout_ms)
@@ -29,7 +29,7 @@ impl Writer {
     }
 
     /// Adds partitions to the transaction. `partitions` must be sorted by topic.
-    pub fn add_partitions<'a>(
+    pub(crate) fn add_partitions<'a>(
         self,
         partitions: impl Iterator<Item = (&'a TopicName, i32)>,
     ) -> Request {
@@ -54,7 +54,7 @@ impl Writer {
             .into()
     }
 
-    pub fn end(self, commit: bool) -> Request {
+    pub(crate) fn end(self, commit: bool) -> Request {
         EndTxnRequest::default()
             .with_transactional_id(self.transactional_id.unwrap_or_default())
             .with_producer_id(ProducerId(self.producer_id))
@@ -65,7 +65,7 @@ impl Writer {
 }
 
 /// The newest version to use of a request to a coordinator.
-pub fn version_max(protocol: TransactionProtocol, api: ApiKey) -> i16 {
+pub(crate) fn version_max(protocol: TransactionProtocol, api: ApiKey) -> i16 {
     match api {
         ApiKey::InitProducerId => 5,
         // Later versions are for brokers.
@@ -76,7 +76,7 @@ pub fn version_max(protocol: TransactionProtocol, api: ApiKey) -> i16 {
 }
 
 /// Like `error_of`, for the user: with the topic that was denied, or the version that is missing.
-pub fn failure_of(
+pub(crate) fn failure_of(
     net: &Net,
     api: ApiKey,
     result: &Result<Response, NetError>,
@@ -122,7 +122,7 @@ pub fn failure_of(
 
 /// The error in the response to one of these requests. If there are several, a fatal one is
 /// preferred.
-pub fn error_of(result: &Result<Response, NetError>) -> Option<ErrorCode> {
+pub(crate) fn error_of(result: &Result<Response, NetError>) -> Option<ErrorCode> {
     let codes = match result {
         Ok(Response::InitProducerId(body)) => vec![body.error_code],
         Ok(Response::AddOffsetsToTxn(body)) => vec![body.error_code],

@@ -20,7 +20,7 @@ impl Controller {
     /// Registers a new incarnation of a broker, fenced. An incarnation that is registered already
     /// keeps its epoch and its session. `log_end` is the offset of the registration's record, which
     /// becomes the broker epoch.
-    pub fn register_broker(
+    pub(crate) fn register_broker(
         &mut self,
         now: Instant,
         request: &BrokerRegistrationRequest,
@@ -110,7 +110,7 @@ impl Controller {
 
     /// Renews a broker's session, and unfences the broker or advances its controlled shutdown if it
     /// asks for that.
-    pub fn heartbeat(&mut self, now: Instant, request: &BrokerHeartbeatRequest) -> Decision {
+    pub(crate) fn heartbeat(&mut self, now: Instant, request: &BrokerHeartbeatRequest) -> Decision {
         let id = BrokerId(request.broker_id.0);
         if let Some(error) = self.broker_epoch_error(id, BrokerEpoch(request.broker_epoch)) {
             let response = BrokerHeartbeatResponse::default()
@@ -175,7 +175,7 @@ impl Controller {
 
     /// Unregisters a broker and takes it out of every ISR. Partitions that still have a replica on
     /// it keep it in their assignment until they are reassigned or the broker returns.
-    pub fn unregister_broker(&mut self, request: &UnregisterBrokerRequest) -> Decision {
+    pub(crate) fn unregister_broker(&mut self, request: &UnregisterBrokerRequest) -> Decision {
         let id = BrokerId(request.broker_id.0);
         let mut decision = Decision::default();
         let mut response = UnregisterBrokerResponse::default();

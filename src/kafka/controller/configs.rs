@@ -39,7 +39,7 @@ const MIN_ISR: &str = "min.insync.replicas";
 
 impl Controller {
     /// Sets, unsets, appends to and subtracts from single configs of resources.
-    pub fn incremental_alter_configs(
+    pub(crate) fn incremental_alter_configs(
         &mut self,
         request: &IncrementalAlterConfigsRequest,
     ) -> Decision {
@@ -91,7 +91,7 @@ impl Controller {
     }
 
     /// Replaces all configs of resources.
-    pub fn alter_configs(&mut self, request: &AlterConfigsRequest) -> Decision {
+    pub(crate) fn alter_configs(&mut self, request: &AlterConfigsRequest) -> Decision {
         // A repeated resource is refused, so it needs no copy of its configs.
         let mut seen = SortedSet::new();
         let resources = request.resources.iter().map(|asked| {

@@ -23,7 +23,7 @@ const UNCLEAN: i8 = 1;
 impl Controller {
     /// Elects leaders. A request without partitions means all; the response then omits those that
     /// needed no election.
-    pub fn elect_leaders(&mut self, request: &ElectLeadersRequest) -> Decision {
+    pub(crate) fn elect_leaders(&mut self, request: &ElectLeadersRequest) -> Decision {
         let mut decision = Decision::default();
         let election = match request.election_type {
             PREFERRED => Election::Preferred,

@@ -100,7 +100,7 @@ impl Controller {
     }
 
     /// Changes feature levels, all or none.
-    pub fn update_features(&mut self, request: &UpdateFeaturesRequest) -> Decision {
+    pub(crate) fn update_features(&mut self, request: &UpdateFeaturesRequest) -> Decision {
         let mut decision = Decision::default();
         let failed = request
             .feature_updates

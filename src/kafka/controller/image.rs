@@ -440,7 +440,7 @@ impl MetadataImage {
     }
 
     /// True if no record was ever replayed.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         *self == MetadataImage::default()
     }
 
@@ -473,7 +473,7 @@ impl MetadataImage {
     }
 
     /// The first producer id that is not allocated.
-    pub fn next_producer_id(&self) -> ProducerId {
+    pub(crate) fn next_producer_id(&self) -> ProducerId {
         self.next_producer_id
     }
 }

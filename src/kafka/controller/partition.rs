@@ -88,7 +88,7 @@ impl PartitionState {
 
 impl PartitionChange {
     /// True if nothing changes.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         *self == PartitionChange::default()
     }
 }

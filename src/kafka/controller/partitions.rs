@@ -127,7 +127,7 @@ impl Controller {
     }
 
     /// AlterPartition 2-3: a leader requests a new ISR.
-    pub fn alter_partition(&mut self, request: &AlterPartitionRequest) -> Decision {
+    pub(crate) fn alter_partition(&mut self, request: &AlterPartitionRequest) -> Decision {
         let mut decision = Decision::default();
         let leader = BrokerId(request.broker_id.0);
         if let Some(error) = self.broker_epoch_error(leader, BrokerEpoch(request.broker_epoch)) {

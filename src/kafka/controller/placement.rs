@@ -5,7 +5,7 @@ use tabmq_base::types::BrokerId;
 
 /// The replicas of `partitions` new partitions, preferred leader first. `active` brokers are used
 /// before `others`, which can't lead yet. `replication` must not exceed the number of brokers.
-pub fn place(
+pub(crate) fn place(
     partitions: usize,
     replication: usize,
     active: &[BrokerId],

@@ -12,7 +12,10 @@ const BLOCK: i32 = 1000;
 
 impl Controller {
     /// Allocates the next block to a broker.
-    pub fn allocate_producer_ids(&mut self, request: &AllocateProducerIdsRequest) -> Decision {
+    pub(crate) fn allocate_producer_ids(
+        &mut self,
+        request: &AllocateProducerIdsRequest,
+    ) -> Decision {
         let mut decision = Decision::default();
         let broker = BrokerId(request.broker_id.0);
         let epoch = BrokerEpoch(request.broker_epoch);

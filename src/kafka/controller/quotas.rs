@@ -26,7 +26,7 @@ impl QuotaEntity {
     pub const IP: &'static str = "ip";
 
     /// Builds an entity from its types and names, in any order.
-    pub fn new(mut parts: Vec<(String, Option<String>)>) -> Self {
+    pub(crate) fn new(mut parts: Vec<(String, Option<String>)>) -> Self {
         sort_short(&mut parts, |a, b| a < b);
         Self(parts)
     }
@@ -52,7 +52,7 @@ pub struct QuotaValue(u64);
 
 impl QuotaValue {
     /// Wraps a number.
-    pub fn new(value: f64) -> Self {
+    pub(crate) fn new(value: f64) -> Self {
         Self(value.to_bits())
     }
 
@@ -115,7 +115,7 @@ const IP_QUOTAS: &[(&str, bool)] = &[("connection_creation_rate", true)];
 
 impl Controller {
     /// Sets and removes quotas. The changes of one entity are all made or all refused.
-    pub fn alter_client_quotas(&mut self, request: &AlterClientQuotasRequest) -> Decision {
+    pub(crate) fn alter_client_quotas(&mut self, request: &AlterClientQuotasRequest) -> Decision {
         let mut decision = Decision::default();
         let mut entries = Vec::new();
         let mut named = SortedSet::new();

@@ -30,7 +30,7 @@ use super::{Controller, ControllerRequestContext, Decision};
 
 impl Controller {
     /// Starts, changes or cancels reassignments. Each partition succeeds or fails by itself.
-    pub fn alter_partition_reassignments(
+    pub(crate) fn alter_partition_reassignments(
         &mut self,
         request: &AlterPartitionReassignmentsRequest,
     ) -> Decision {
@@ -110,7 +110,7 @@ impl Controller {
     }
 
     /// Lists the reassignments of the partitions named, or all.
-    pub fn list_partition_reassignments(
+    pub(crate) fn list_partition_reassignments(
         &self,
         request: &ListPartitionReassignmentsRequest,
     ) -> Decision {

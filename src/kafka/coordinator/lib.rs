@@ -14,7 +14,7 @@
 
 pub mod group;
 mod pattern;
-pub mod runtime;
+mod runtime;
 pub mod share;
 pub mod transaction;
 

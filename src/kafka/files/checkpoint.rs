@@ -6,7 +6,7 @@ use super::fault::Fault;
 
 /// One leader epoch and its first offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct EpochStart {
+pub(crate) struct EpochStart {
     /// The epoch.
     pub epoch: LeaderEpoch,
     /// The first offset written in it.

@@ -98,7 +98,7 @@ impl fmt::Display for FileError {
 
 impl Fault {
     /// The error as a code with its parameters and an English message.
-    pub fn coded(&self) -> Coded {
+    pub(crate) fn coded(&self) -> Coded {
         match self {
             Fault::NoLog => coded!("noLog", "there is no .log file among these files"),
             Fault::ForeignPath => coded!(

@@ -32,7 +32,6 @@ mod renumbering;
 mod txn_index;
 mod writer;
 
-pub use checkpoint::EpochStart;
 pub use extent::{Extent, MissingSegment};
 pub use fault::{Fault, FileError};
 pub use log_file::{ImportStep, LogFile, import_steps, part_ends};
@@ -45,4 +44,4 @@ pub use writer::{PartitionWriter, Piece};
 
 /// The smallest distance between two index entries, in bytes of the log: the default of Kafka's
 /// `index.interval.bytes`.
-pub const INDEX_INTERVAL_BYTES: u64 = 4096;
+pub(crate) const INDEX_INTERVAL_BYTES: u64 = 4096;

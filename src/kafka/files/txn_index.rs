@@ -16,7 +16,7 @@ pub(super) struct TxnIndex {
 }
 
 impl TxnIndex {
-    pub fn note(&mut self, header: &BatchHeader, batch: &[u8]) {
+    pub(crate) fn note(&mut self, header: &BatchHeader, batch: &[u8]) {
         let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) else {
             return;
         };

@@ -8,7 +8,7 @@ use tabmq_protocol::marker::TxnMarker;
 
 /// What a batch means for its producer's transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TxnRole {
+pub(crate) enum TxnRole {
     /// Nothing.
     None,
     /// Its records belong to the transaction.
@@ -19,7 +19,7 @@ pub enum TxnRole {
 
 /// The fields of a batch that an idempotent producer sets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ProducerFacts {
+pub(crate) struct ProducerFacts {
     /// The producer.
     pub id: ProducerId,
     /// Its epoch.
@@ -32,7 +32,7 @@ pub struct ProducerFacts {
 
 /// A batch's header, as far as the log's indexes need it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct BatchFacts {
+pub(crate) struct BatchFacts {
     /// The first offset.
     pub base: Offset,
     /// The offset after the last one.
@@ -49,12 +49,12 @@ pub struct BatchFacts {
 
 impl BatchFacts {
     /// The last offset.
-    pub fn last(&self) -> Offset {
+    pub(crate) fn last(&self) -> Offset {
         self.next.plus(-1)
     }
 
     /// Last offset minus first offset.
-    pub fn offset_delta(&self) -> i32 {
+    pub(crate) fn offset_delta(&self) -> i32 {
         (self.next.0 - self.base.0 - 1) as i32
     }
 }

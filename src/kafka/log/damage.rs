@@ -31,7 +31,7 @@ pub(super) struct Damage {
 
 impl Damage {
     /// Adds a hole, and merges it with the holes that it overlaps or touches.
-    pub fn add_hole(&mut self, mut hole: Range<Offset>) {
+    pub(crate) fn add_hole(&mut self, mut hole: Range<Offset>) {
         if hole.is_empty() {
             return;
         }
@@ -44,7 +44,7 @@ impl Damage {
     }
 
     /// Forgets the damage at and above `end`.
-    pub fn truncate_from_end(&mut self, end: Offset) {
+    pub(crate) fn truncate_from_end(&mut self, end: Offset) {
         self.holes.retain(|hole| hole.start < end);
         self.holes
             .iter_mut()
@@ -56,7 +56,7 @@ impl Damage {
     }
 
     /// Forgets the damage below `start`.
-    pub fn truncate_from_start(&mut self, start: Offset) {
+    pub(crate) fn truncate_from_start(&mut self, start: Offset) {
         self.holes.retain(|hole| hole.end > start);
         self.holes
             .iter_mut()

@@ -23,7 +23,7 @@ pub struct EpochCache {
 impl EpochCache {
     /// Adds `epoch` with its start offset, if it is newer than the latest one. Removes older epochs
     /// without records: those that begin at or above `start`.
-    pub fn assign(&mut self, epoch: LeaderEpoch, start: Offset) {
+    pub(crate) fn assign(&mut self, epoch: LeaderEpoch, start: Offset) {
         if self.latest().is_some_and(|latest| latest >= epoch) {
             return;
         }
@@ -32,12 +32,12 @@ impl EpochCache {
     }
 
     /// The highest epoch.
-    pub fn latest(&self) -> Option<LeaderEpoch> {
+    pub(crate) fn latest(&self) -> Option<LeaderEpoch> {
         self.entries.last().map(|entry| entry.epoch)
     }
 
     /// The epoch of the record at `offset`; at the log end offset, the latest epoch.
-    pub fn epoch_at(&self, offset: Offset) -> Option<LeaderEpoch> {
+    pub(crate) fn epoch_at(&self, offset: Offset) -> Option<LeaderEpoch> {
         self.entries
             .iter()
             .rev()
@@ -49,7 +49,7 @@ impl EpochCache {
     /// exclusive end of its offsets. Below the first known epoch the answer is `requested` itself
     /// and the first known start, as in Kafka. `None` if `requested` is above the latest epoch, or
     /// there is no epoch.
-    pub fn end_offset_for(
+    pub(crate) fn end_offset_for(
         &self,
         requested: LeaderEpoch,
         log_end: Offset,
@@ -67,12 +67,12 @@ impl EpochCache {
     }
 
     /// Removes epochs that begin at or above `end`.
-    pub fn truncate_from_end(&mut self, end: Offset) {
+    pub(crate) fn truncate_from_end(&mut self, end: Offset) {
         self.entries.retain(|entry| entry.start < end);
     }
 
     /// Forgets epochs that end at or below `start`; the one in effect at `start` now begins there.
-    pub fn truncate_from_start(&mut self, start: Offset) {
+    pub(crate) fn truncate_from_start(&mut self, start: Offset) {
         let begun_count = self
             .entries
             .iter()
@@ -87,13 +87,13 @@ impl EpochCache {
     }
 
     /// Removes all epochs.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.entries.clear();
     }
 
     /// The epochs of the offsets from `from` (inclusive) to `to` (exclusive). The first one begins
     /// at `from`.
-    pub fn slice(&self, from: Offset, to: Offset) -> Vec<EpochEntry> {
+    pub(crate) fn slice(&self, from: Offset, to: Offset) -> Vec<EpochEntry> {
         let mut slice = EpochCache {
             entries: self.entries.clone(),
         };

@@ -95,7 +95,7 @@ pub(super) struct IoQueue {
 }
 
 impl IoQueue {
-    pub fn new(log: LogId) -> IoQueue {
+    pub(crate) fn new(log: LogId) -> IoQueue {
         IoQueue {
             log,
             pending: VecDeque::new(),
@@ -106,7 +106,13 @@ impl IoQueue {
     }
 
     /// Queues one batch. True if it begins a new chunk.
-    pub fn append(&mut self, base: Offset, next: Offset, bytes: Bytes, begins_chunk: bool) -> bool {
+    pub(crate) fn append(
+        &mut self,
+        base: Offset,
+        next: Offset,
+        bytes: Bytes,
+        begins_chunk: bool,
+    ) -> bool {
         let batch_size = bytes.len() + SEAL_BYTES_EACH;
         let (chunks, size) = self.append_with_room(batch_size, next);
         *size += batch_size;
@@ -128,7 +134,7 @@ impl IoQueue {
     }
 
     /// Queues rows, if possible in the same transaction as the appends before and after them.
-    pub fn put_rows(&mut self, new: Vec<SegmentRow>, log_end: Offset) {
+    pub(crate) fn put_rows(&mut self, new: Vec<SegmentRow>, log_end: Offset) {
         if let Some(Pending::Append { rows, .. }) = self.pending.back_mut() {
             rows.retain(|row| new.iter().all(|other| other.base != row.base));
             rows.extend(new);
@@ -143,7 +149,7 @@ impl IoQueue {
     }
 
     /// Queues a truncation. It replaces a pending one at the end of the queue.
-    pub fn cut(&mut self, to: Offset, keep: Option<Chunk>, rows: Vec<SegmentRow>) {
+    pub(crate) fn cut(&mut self, to: Offset, keep: Option<Chunk>, rows: Vec<SegmentRow>) {
         self.pending
             .pop_back_if(|pending| pending.is(Outstanding::Cut));
 
@@ -162,7 +168,7 @@ impl IoQueue {
     /// Updates the rows of pending truncations after a slice of a cleaning was written: they were
     /// queued with the segment's old row, and perhaps with the row of `gone`, which was merged into
     /// it.
-    pub fn renew_row(&mut self, new: &SegmentRow, gone: Option<Offset>) {
+    pub(crate) fn renew_row(&mut self, new: &SegmentRow, gone: Option<Offset>) {
         for pending in &mut self.pending {
             if let Pending::Other {
                 op: IoOp::Truncate { rows, .. },
@@ -178,7 +184,7 @@ impl IoQueue {
     }
 
     /// Queues a read for a truncation.
-    pub fn scan(&mut self, from: Offset, bytes_max: usize) {
+    pub(crate) fn scan(&mut self, from: Offset, bytes_max: usize) {
         let op = IoOp::Read {
             log: self.log,
             from,
@@ -191,7 +197,7 @@ impl IoQueue {
     }
 
     /// Queues a read for a cleaning.
-    pub fn read_to_clean(&mut self, from: Offset, bytes_max: usize) {
+    pub(crate) fn read_to_clean(&mut self, from: Offset, bytes_max: usize) {
         let op = IoOp::Read {
             log: self.log,
             from,
@@ -204,7 +210,7 @@ impl IoQueue {
     }
 
     /// Queues a slice of a cleaning.
-    pub fn rewrite(&mut self, op: IoOp) {
+    pub(crate) fn rewrite(&mut self, op: IoOp) {
         self.pending.push_back(Pending::Other {
             op,
             kind: Outstanding::Rewrite,
@@ -213,7 +219,7 @@ impl IoQueue {
 
     /// Ends a cleaning: removes its pending operations and ignores the results of its reads. True
     /// if a slice is still being written.
-    pub fn forget_cleaning(&mut self) -> bool {
+    pub(crate) fn forget_cleaning(&mut self) -> bool {
         self.pending
             .retain(|pending| !pending.is(Outstanding::Rewrite));
         self.forget(Outstanding::Clean);
@@ -221,7 +227,7 @@ impl IoQueue {
     }
 
     /// Queues a deletion of the log's beginning.
-    pub fn delete_before(&mut self, before: Offset) {
+    pub(crate) fn delete_before(&mut self, before: Offset) {
         let op = IoOp::DeleteBefore {
             log: self.log,
             before,
@@ -234,7 +240,7 @@ impl IoQueue {
 
     /// Queues a deletion of the log's beginning up to `to`, within a segment. Afterwards the
     /// segment begins there.
-    pub fn trim(&mut self, from: Offset, to: Offset, row: SegmentRow, gone: Vec<Offset>) {
+    pub(crate) fn trim(&mut self, from: Offset, to: Offset, row: SegmentRow, gone: Vec<Offset>) {
         let op = IoOp::Rewrite {
             log: self.log,
             from,
@@ -250,7 +256,7 @@ impl IoQueue {
     }
 
     /// Drops the pending operations and queues the deletion of the log.
-    pub fn delete_log(&mut self) {
+    pub(crate) fn delete_log(&mut self) {
         self.void();
         let op = IoOp::DeleteLog { log: self.log };
         self.pending.push_back(Pending::Other {
@@ -260,7 +266,7 @@ impl IoQueue {
     }
 
     /// The next operations to submit, in order.
-    pub fn take(&mut self) -> Vec<IoOp> {
+    pub(crate) fn take(&mut self) -> Vec<IoOp> {
         let mut ops = Vec::new();
         while let Some(next) = self.pending.front() {
             if next.must_wait_for_idle() && !self.outstanding.is_empty() {
@@ -294,13 +300,13 @@ impl IoQueue {
     }
 
     /// Removes the oldest outstanding operation, whose result has arrived.
-    pub fn pop_outstanding(&mut self) -> Option<Outstanding> {
+    pub(crate) fn pop_outstanding(&mut self) -> Option<Outstanding> {
         self.outstanding.pop_front()
     }
 
     /// Call this when the log is truncated to `end`: a queued append then makes records durable
     /// only up to there.
-    pub fn clamp(&mut self, end: Offset) {
+    pub(crate) fn clamp(&mut self, end: Offset) {
         let pending = self.pending.iter_mut().filter_map(|pending| match pending {
             Pending::Append { end, .. } => Some(end),
             _ => None,
@@ -319,7 +325,7 @@ impl IoQueue {
 
     /// Drops the pending operations and ignores the results of the outstanding ones, except a slice
     /// of a cleaning. True if there was a deletion among them.
-    pub fn void(&mut self) -> bool {
+    pub(crate) fn void(&mut self) -> bool {
         let is_deletion = |pending: &Pending| {
             matches!(
                 pending,
@@ -342,7 +348,7 @@ impl IoQueue {
     }
 
     /// Drops the pending reads of a truncation and ignores the results of the outstanding ones.
-    pub fn forget_scans(&mut self) {
+    pub(crate) fn forget_scans(&mut self) {
         self.forget(Outstanding::Scan);
     }
 
@@ -356,7 +362,7 @@ impl IoQueue {
     }
 
     /// True if a truncation is pending or outstanding.
-    pub fn holds_cut(&self) -> bool {
+    pub(crate) fn holds_cut(&self) -> bool {
         self.pending
             .iter()
             .any(|pending| pending.is(Outstanding::Cut))
@@ -364,12 +370,12 @@ impl IoQueue {
     }
 
     /// True if no operation is pending or outstanding.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.pending.is_empty() && self.outstanding.is_empty()
     }
 
     /// True if no operation is pending or outstanding except those of a cleaning.
-    pub fn end_is_idle(&self) -> bool {
+    pub(crate) fn end_is_idle(&self) -> bool {
         let is_cleaning =
             |kind: &Outstanding| matches!(kind, Outstanding::Clean | Outstanding::Rewrite);
         let pending = |op: &Pending| matches!(op, Pending::Other { kind, .. } if is_cleaning(kind));

@@ -46,11 +46,9 @@ pub use damaged_chunk::intact_batches;
 pub use epoch_cache::{EpochCache, EpochEntry};
 pub use error::AppendError;
 pub use io_queue::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX};
-pub use open_transactions::{AbortedTxn, EndedTxn};
+pub use open_transactions::AbortedTxn;
 pub use partition_log::{AppendInfo, IoOutcome, NewRecords, PartitionLog, ReadOutcome};
-pub use producer_state::{
-    BATCHES_RETAINED, BatchMetadata, LastMarker, ProducerEntry, ProducerState,
-};
+pub use producer_state::{BatchMetadata, LastMarker, ProducerEntry, ProducerState};
 pub use reading::Damaged;
 pub use recovery::{CutReason, LogOpening, Opened, RecoveryReport};
 pub use retention::{Expired, RetentionReason};

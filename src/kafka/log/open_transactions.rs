@@ -5,7 +5,7 @@ use tabmq_base::types::{Offset, ProducerId};
 
 /// A transaction that a marker has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct EndedTxn {
+pub(crate) struct EndedTxn {
     /// The producer.
     pub producer_id: ProducerId,
     /// The offset of its first record.
@@ -51,27 +51,27 @@ pub(super) struct Unstable {
 }
 
 impl Unstable {
-    pub fn begin(&mut self, first: Offset) {
+    pub(crate) fn begin(&mut self, first: Offset) {
         self.open.insert(first);
     }
 
-    pub fn end(&mut self, first: Offset, marker: Offset) {
+    pub(crate) fn end(&mut self, first: Offset, marker: Offset) {
         self.open.remove(&first);
         self.ended.push((first, marker));
     }
 
-    pub fn forget_open(&mut self) {
+    pub(crate) fn forget_open(&mut self) {
         self.open.clear();
     }
 
     /// The first offset of the open transactions.
-    pub fn first_open(&self) -> Option<Offset> {
+    pub(crate) fn first_open(&self) -> Option<Offset> {
         self.open.iter().next().copied()
     }
 
     /// The first offset of the transactions that are open, or whose markers are not below
     /// `high_watermark`.
-    pub fn first(&self, high_watermark: Offset) -> Option<Offset> {
+    pub(crate) fn first(&self, high_watermark: Offset) -> Option<Offset> {
         let ended = self
             .ended
             .iter()
@@ -83,11 +83,11 @@ impl Unstable {
     }
 
     /// Forgets the ended transactions whose markers are below `high_watermark`.
-    pub fn committed(&mut self, high_watermark: Offset) {
+    pub(crate) fn committed(&mut self, high_watermark: Offset) {
         self.ended.retain(|(_, marker)| *marker >= high_watermark);
     }
 
-    pub fn ended(&self) -> &[(Offset, Offset)] {
+    pub(crate) fn ended(&self) -> &[(Offset, Offset)] {
         &self.ended
     }
 }

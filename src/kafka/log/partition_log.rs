@@ -201,7 +201,7 @@ impl PartitionLog {
             .sum()
     }
 
-    /// The latest leader epoch of a record or of `begin_epoch`.
+    /// The latest leader epoch of a record.
     pub fn latest_epoch(&self) -> Option<LeaderEpoch> {
         self.epochs.latest()
     }
@@ -284,12 +284,6 @@ impl PartitionLog {
         if self.is_settled() {
             self.tail.evict_to(self.durable_end, bytes);
         }
-    }
-
-    /// Begins a leader's epoch at the log end offset, before its first record, as Kafka does when a
-    /// broker becomes leader. The epoch is only in memory until a batch of it is written.
-    pub fn begin_epoch(&mut self, epoch: LeaderEpoch) {
-        self.epochs.assign(epoch, self.log_end);
     }
 
     /// Appends batches of a producer or a coordinator, as leader in `epoch`. Checks them, gives

@@ -45,7 +45,7 @@ use tabmq_base::types::{Offset, ProducerEpoch, ProducerId};
 use tabmq_protocol::batch::sequence_after;
 
 /// How many batches of each producer are kept: as many as an idempotent client may have in flight.
-pub const BATCHES_RETAINED: usize = 5;
+pub(crate) const BATCHES_RETAINED: usize = 5;
 
 /// What is kept of a batch to recognise a duplicate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub struct BatchMetadata {
 
 impl BatchMetadata {
     /// Offset of the first record.
-    pub fn first_offset(&self) -> Offset {
+    pub(crate) fn first_offset(&self) -> Offset {
         self.last_offset.plus(-i64::from(self.offset_delta))
     }
 }
@@ -132,7 +132,7 @@ pub struct ProducerState {
 
 impl ProducerState {
     /// The earlier batch that `batch` repeats, if it is one of its producer's last five.
-    pub fn duplicate_of(&self, batch: &BatchFacts) -> Option<BatchMetadata> {
+    pub(crate) fn duplicate_of(&self, batch: &BatchFacts) -> Option<BatchMetadata> {
         let producer = batch.producer?;
         let last = sequence_after(producer.first_sequence?, batch.offset_delta());
         let entry = self
@@ -147,7 +147,7 @@ impl ProducerState {
 
     /// Checks the batches of one append from a client, in order, by the rules above. Does not
     /// change the state.
-    pub fn check<'a>(
+    pub(crate) fn check<'a>(
         &self,
         batches: impl IntoIterator<Item = &'a BatchFacts>,
     ) -> Result<(), AppendError> {
@@ -184,7 +184,7 @@ impl ProducerState {
     }
 
     /// Adds a batch that was appended to the log. Returns the transaction that it has ended.
-    pub fn note(&mut self, batch: &BatchFacts) -> Option<EndedTxn> {
+    pub(crate) fn note(&mut self, batch: &BatchFacts) -> Option<EndedTxn> {
         let producer = batch.producer?;
         let new = || ProducerEntry::new(producer.epoch, batch.max_timestamp);
         let entry = self.producers.entry(producer.id).or_insert_with(new);
@@ -251,7 +251,7 @@ impl ProducerState {
 
     /// Removes producers whose last batch is older than `after` at `now_ms`, unless they have an
     /// open transaction.
-    pub fn expire(&mut self, now_ms: i64, after: Duration) {
+    pub(crate) fn expire(&mut self, now_ms: i64, after: Duration) {
         let after = i64::try_from(after.as_millis()).unwrap_or(i64::MAX);
         self.producers.retain(|_, entry| {
             entry.txn_start.is_some() || now_ms.saturating_sub(entry.last_timestamp) < after
@@ -285,7 +285,7 @@ impl ProducerState {
     }
 
     /// Encodes the state as a snapshot, in the format that the module's documentation shows.
-    pub fn encode(&self) -> Bytes {
+    pub(crate) fn encode(&self) -> Bytes {
         let mut out = BytesMut::new();
         out.put_u32(self.producers.len() as u32);
         for (id, entry) in &self.producers {
@@ -318,7 +318,7 @@ impl ProducerState {
     }
 
     /// Reads a snapshot; `None` if the bytes are not one.
-    pub fn decode(bytes: &[u8]) -> Option<ProducerState> {
+    pub(crate) fn decode(bytes: &[u8]) -> Option<ProducerState> {
         Self::read(bytes, true)
     }
 

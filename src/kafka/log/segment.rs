@@ -68,7 +68,7 @@ pub struct SegmentFacts {
 
 impl SegmentFacts {
     /// Adds a batch.
-    pub fn note(&mut self, batch: &BatchFacts) {
+    pub(crate) fn note(&mut self, batch: &BatchFacts) {
         self.size_bytes += batch.size as u64;
         let timestamp = (batch.max_timestamp >= 0).then_some(batch.max_timestamp);
         if self.first_timestamp.is_none() {
@@ -146,7 +146,7 @@ impl Segment {
     }
 
     /// Adds a batch to `facts` and, every `index_bytes`, to the time index.
-    pub fn note(&mut self, batch: &BatchFacts, index_bytes: u64) {
+    pub(crate) fn note(&mut self, batch: &BatchFacts, index_bytes: u64) {
         let indexed = self.facts.size_bytes / index_bytes;
         if (self.facts.size_bytes + batch.size as u64) / index_bytes > indexed
             && let Some(timestamp) = self.facts.max_timestamp
@@ -215,13 +215,13 @@ impl Segment {
     }
 
     /// Removes index entries at or above `end`. Does not change `facts`.
-    pub fn truncate_indexes(&mut self, end: Offset) {
+    pub(crate) fn truncate_indexes(&mut self, end: Offset) {
         self.time_index.retain(|entry| entry.offset < end);
         self.aborted.retain(|aborted| aborted.marker < end);
     }
 
     /// The offset from which to search for the first record at or after `timestamp`.
-    pub fn scan_start(&self, timestamp: i64) -> Offset {
+    pub(crate) fn scan_start(&self, timestamp: i64) -> Offset {
         self.time_index
             .iter()
             .rev()
@@ -231,7 +231,7 @@ impl Segment {
 
     /// The bytes between two entries of the time index. A segment has at most about a thousand
     /// entries.
-    pub fn index_bytes(segment_bytes: u64) -> u64 {
+    pub(crate) fn index_bytes(segment_bytes: u64) -> u64 {
         (segment_bytes / 1024).max(64 * 1024)
     }
 

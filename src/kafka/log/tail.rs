@@ -32,7 +32,7 @@ pub(super) struct TailChunk {
 
 impl TailChunk {
     /// A chunk of one batch.
-    pub fn new(batch: Batch, starts_segment: bool) -> TailChunk {
+    pub(crate) fn new(batch: Batch, starts_segment: bool) -> TailChunk {
         let base = batch.facts.base;
         let next = batch.facts.next;
         let size = batch.facts.size;
@@ -46,7 +46,7 @@ impl TailChunk {
     }
 
     /// The chunk in its stored format.
-    pub fn to_chunk(&self) -> Chunk {
+    pub(crate) fn to_chunk(&self) -> Chunk {
         seal(self.base, self.batches.iter().map(|batch| &batch.bytes))
     }
 }
@@ -63,7 +63,7 @@ pub(super) struct StateBefore {
 
 impl StateBefore {
     /// Adds a chunk's batches to the state.
-    pub fn note(&mut self, batches: &[Batch], starts_segment: bool) {
+    pub(crate) fn note(&mut self, batches: &[Batch], starts_segment: bool) {
         if starts_segment {
             self.facts = SegmentFacts::default();
         }
@@ -86,7 +86,7 @@ pub(super) struct Tail {
 
 impl Tail {
     /// An empty tail at `start`.
-    pub fn new(start: Offset, before: StateBefore) -> Tail {
+    pub(crate) fn new(start: Offset, before: StateBefore) -> Tail {
         Tail {
             start,
             before,
@@ -97,22 +97,22 @@ impl Tail {
     }
 
     /// The first offset in the tail; the log end offset if it is empty.
-    pub fn start(&self) -> Offset {
+    pub(crate) fn start(&self) -> Offset {
         self.start
     }
 
     /// The last chunk.
-    pub fn last(&self) -> Option<&TailChunk> {
+    pub(crate) fn last(&self) -> Option<&TailChunk> {
         self.chunks.back()
     }
 
     /// All batches, ascending.
-    pub fn batches(&self) -> impl Iterator<Item = &Batch> {
+    pub(crate) fn batches(&self) -> impl Iterator<Item = &Batch> {
         self.chunks.iter().flat_map(|chunk| &chunk.batches)
     }
 
     /// Adds a batch: to the last chunk, or as the first of a new one.
-    pub fn push(&mut self, batch: Batch, new_chunk: bool, starts_segment: bool) {
+    pub(crate) fn push(&mut self, batch: Batch, new_chunk: bool, starts_segment: bool) {
         self.size += batch.facts.size;
         self.batch_count += 1;
         match self.chunks.back_mut() {
@@ -127,7 +127,7 @@ impl Tail {
 
     /// Removes chunks below `durable_end`, oldest first, until the tail has at most `bytes_max`
     /// bytes. The last chunk stays.
-    pub fn evict(&mut self, durable_end: Offset, bytes_max: usize) {
+    pub(crate) fn evict(&mut self, durable_end: Offset, bytes_max: usize) {
         while self.size > bytes_max && self.chunks.len() > 1 {
             match self.chunks.front() {
                 Some(front) if front.next <= durable_end => {}
@@ -138,12 +138,12 @@ impl Tail {
     }
 
     /// The memory that it takes, in bytes.
-    pub fn memory(&self) -> usize {
+    pub(crate) fn memory(&self) -> usize {
         self.size + self.batch_count * BATCH_OVERHEAD
     }
 
     /// Removes chunks below `durable_end`, oldest first, until `memory` is at most `bytes`.
-    pub fn evict_to(&mut self, durable_end: Offset, bytes: usize) {
+    pub(crate) fn evict_to(&mut self, durable_end: Offset, bytes: usize) {
         while self.memory() > bytes
             && self
                 .chunks
@@ -157,20 +157,20 @@ impl Tail {
     }
 
     /// Removes all chunks that end at or below `end`. The last chunk stays.
-    pub fn evict_below(&mut self, end: Offset) {
+    pub(crate) fn evict_below(&mut self, end: Offset) {
         while self.chunks.len() > 1 && self.chunks.front().is_some_and(|front| front.next <= end) {
             self.pop_front();
         }
     }
 
     /// Begins a segment at the tail's start. Returns the producer state at that offset, encoded.
-    pub fn begin_segment(&mut self) -> Bytes {
+    pub(crate) fn begin_segment(&mut self) -> Bytes {
         self.before.facts = SegmentFacts::default();
         self.before.producers.encode()
     }
 
     /// Forgets the ended transactions whose markers are below `high_watermark`.
-    pub fn note_committed(&mut self, high_watermark: Offset) {
+    pub(crate) fn note_committed(&mut self, high_watermark: Offset) {
         self.before.producers.committed(high_watermark);
     }
 
@@ -185,7 +185,7 @@ impl Tail {
     }
 
     /// Removes every batch that ends above `end`. Returns the new end of the tail.
-    pub fn truncate(&mut self, end: Offset) -> Offset {
+    pub(crate) fn truncate(&mut self, end: Offset) -> Offset {
         while let Some(last) = self.chunks.back_mut() {
             if last.next <= end {
                 return last.next;
@@ -206,7 +206,7 @@ impl Tail {
 
     /// The producer state at the tail's end, and the size and timestamps of the segment that begins
     /// at `segment_base`, up to there.
-    pub fn state_at_end(&self, segment_base: Offset) -> (ProducerState, SegmentFacts) {
+    pub(crate) fn state_at_end(&self, segment_base: Offset) -> (ProducerState, SegmentFacts) {
         let mut state = self.before.clone();
         self.chunks
             .iter()
@@ -224,7 +224,7 @@ impl Tail {
     /// Whole batches, from the one that contains `from` up to offset `up_to` (exclusive) or
     /// `bytes_max` bytes. With `min_one` the first batch is returned even if it is larger. `None`
     /// if the tail begins above `from`.
-    pub fn read(
+    pub(crate) fn read(
         &self,
         from: Offset,
         up_to: Offset,

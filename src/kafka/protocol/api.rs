@@ -40,12 +40,6 @@ pub trait Refuse {
     fn refuse(&self, version: i16, error: ErrorCode, message: &str) -> Self::Answer;
 }
 
-/// The APIs that a program uses. See [`Wire::only`](super::Wire::only).
-pub trait ApiList {
-    /// Their keys.
-    const KEYS: &[ApiKey];
-}
-
 /// The request or the response of an API.
 pub trait ApiMessage: Message {
     /// Its API key.
@@ -69,13 +63,6 @@ pub fn advertised_versions() -> impl Iterator<Item = (ApiKey, i16, i16)> {
 impl std::fmt::Debug for ApiKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(self.name())
-    }
-}
-
-const fn is_listed(key: i16, keys: &[ApiKey]) -> bool {
-    match keys {
-        [] => false,
-        [first, rest @ ..] => *first as i16 == key || is_listed(key, rest),
     }
 }
 
@@ -182,16 +169,6 @@ macro_rules! apis {
                 match self { $($(Request::$name(body) => (body, [<$name Request>]::FLEXIBLE),)*)* }
             }
 
-            /// Like `message`; `None` if the API is not listed.
-            pub(crate) fn listed_message<L: ApiList>(&mut self) -> Option<(&mut dyn Record, i16)> {
-                match self {
-                    $($(Request::$name(body) if const { is_listed($key, L::KEYS) } => {
-                        Some((body, [<$name Request>]::FLEXIBLE))
-                    })*)*
-                    _ => None,
-                }
-            }
-
             /// Its API key.
             pub fn key(&self) -> ApiKey {
                 match self { $($(Request::$name(_) => ApiKey::$name,)*)* }
@@ -227,26 +204,6 @@ macro_rules! apis {
             /// Its fields, and its first flexible version.
             pub(crate) fn message(&mut self) -> (&mut dyn Record, i16) {
                 match self { $($(Response::$name(body) => (body, [<$name Response>]::FLEXIBLE),)*)* }
-            }
-
-            /// Like `blank`; `None` if the API is not listed.
-            pub(crate) fn listed_blank<L: ApiList>(key: ApiKey) -> Option<Self> {
-                match key {
-                    $($(ApiKey::$name if const { is_listed($key, L::KEYS) } => {
-                        Some(Response::$name([<$name Response>]::default()))
-                    })*)*
-                    _ => None,
-                }
-            }
-
-            /// Like `message`; `None` if the API is not listed.
-            pub(crate) fn listed_message<L: ApiList>(&mut self) -> Option<(&mut dyn Record, i16)> {
-                match self {
-                    $($(Response::$name(body) if const { is_listed($key, L::KEYS) } => {
-                        Some((body, [<$name Response>]::FLEXIBLE))
-                    })*)*
-                    _ => None,
-                }
             }
 
             /// Its API key.

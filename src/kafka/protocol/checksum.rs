@@ -1,4 +1,4 @@
-//! CRC-32C, of record batches and of rows in storage, and CRC-32, of gzip.
+//! CRC-32C, of record batches and of rows in storage.
 //!
 //! Each step takes sixteen bytes ("slicing", Kounavis and Berry 2005). The tables are computed at
 //! the first use: as constants they would add 32 kB to the gzipped wasm, because nothing compresses
@@ -9,12 +9,6 @@ use std::sync::LazyLock;
 /// CRC-32C (Castagnoli).
 pub fn crc32c(bytes: &[u8]) -> u32 {
     static TABLES: LazyLock<Tables> = LazyLock::new(|| Tables::new(0x82f6_3b78));
-    TABLES.checksum(bytes)
-}
-
-/// CRC-32 (ISO-HDLC).
-pub fn crc32(bytes: &[u8]) -> u32 {
-    static TABLES: LazyLock<Tables> = LazyLock::new(|| Tables::new(0xedb8_8320));
     TABLES.checksum(bytes)
 }
 
@@ -72,7 +66,6 @@ mod tests {
     #[test]
     fn checksums_match_the_catalogue() {
         assert_eq!(crc32c(b"123456789"), 0xe306_9283);
-        assert_eq!(crc32(b"123456789"), 0xcbf4_3926);
     }
 
     #[test]

@@ -127,7 +127,7 @@ impl Codec {
     }
 
     /// Appends a message to `bytes`. Fails if a text is too long for its length field.
-    pub fn write(
+    pub(crate) fn write(
         bytes: BytesMut,
         message: &mut dyn Record,
         version: i16,
@@ -142,7 +142,7 @@ impl Codec {
     }
 
     /// Reads a message, and returns the bytes after it.
-    pub fn read(
+    pub(crate) fn read(
         bytes: Bytes,
         message: &mut dyn Record,
         version: i16,
@@ -187,7 +187,7 @@ impl Codec {
 
     /// Sets each field of a message to a random value.
     #[cfg(test)]
-    pub fn invent(
+    pub(crate) fn invent(
         rng: tabmq_base::rng::Rng,
         message: &mut dyn Record,
         version: i16,
@@ -197,7 +197,7 @@ impl Codec {
     }
 
     /// A field of the versions from `since` to `until`.
-    pub fn field(&mut self, since: i16, until: i16, field: &mut dyn Field) {
+    pub(crate) fn field(&mut self, since: i16, until: i16, field: &mut dyn Field) {
         if self.version >= since && self.version <= until {
             field.visit(self);
         }
@@ -205,12 +205,18 @@ impl Codec {
     }
 
     /// The next field can be null only from version `since` on.
-    pub fn null_since(&mut self, since: i16) {
+    pub(crate) fn null_since(&mut self, since: i16) {
         self.null_since = since;
     }
 
     /// A tagged field of the versions from `since` on.
-    pub fn tagged_field(&mut self, tag: u32, since: i16, is_default: bool, field: &mut dyn Field) {
+    pub(crate) fn tagged_field(
+        &mut self,
+        tag: u32,
+        since: i16,
+        is_default: bool,
+        field: &mut dyn Field,
+    ) {
         if self.version < since {
             return;
         }
@@ -237,7 +243,7 @@ impl Codec {
     }
 
     /// A struct: its fields, then its tagged fields.
-    pub fn record(&mut self, record: &mut dyn Record) {
+    pub(crate) fn record(&mut self, record: &mut dyn Record) {
         record.fields(self);
         if !self.flexible {
             return;

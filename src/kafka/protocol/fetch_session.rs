@@ -96,17 +96,6 @@ impl<K: Ord + Clone, V: Clone + PartialEq> FetchSession<K, V> {
         }
     }
 
-    /// Replaces all partitions with the next request.
-    pub fn set_all(&mut self, wanted: SortedMap<K, V>) {
-        self.staged.retain(|key, _| wanted.contains_key(key));
-        for key in self.sent.keys().filter(|key| !wanted.contains_key(*key)) {
-            self.staged.insert(key.clone(), None);
-        }
-        for (key, value) in wanted {
-            self.set(key, value);
-        }
-    }
-
     /// True if the next request has a new or changed partition.
     pub fn has_news(&self) -> bool {
         self.staged.values().any(Option::is_some)
@@ -297,19 +286,6 @@ mod tests {
             );
             assert_eq!(request.changed, [(1, 10)]);
         }
-    }
-
-    #[test]
-    fn set_all_is_the_same_as_single_changes() {
-        let mut session = opened();
-        session.set_all(SortedMap::from([(2, 21), (4, 40)]));
-        let request = session.request();
-        assert_eq!(
-            (request.changed, request.forgotten),
-            (vec![(2, 21), (4, 40)], vec![1])
-        );
-        session.set_all(SortedMap::new());
-        assert!(session.is_empty());
     }
 
     #[test]

@@ -31,15 +31,15 @@ mod wire;
 
 pub use aborted::Aborted;
 pub use api::{
-    ApiKey, ApiList, ApiMessage, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part,
-    PartRequest, QuorumRequest, Refuse, ReplicaRequest, Request, Response, SECURITY_BYTES_MAX,
-    Serve, ShareRequest, advertised_versions, caller_of, newest_version, supported_versions,
+    ApiKey, ApiMessage, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part, PartRequest,
+    QuorumRequest, Refuse, ReplicaRequest, Request, Response, SECURITY_BYTES_MAX, Serve,
+    ShareRequest, advertised_versions, caller_of, newest_version, supported_versions,
 };
 pub use codec::Message;
 pub use error::ErrorCode;
 pub use secret_bytes::SecretBytes;
 pub use str_bytes::StrBytes;
 pub use wire::{
-    DecodeError, RequestFrame, Wire, decode_metadata_brokers, decode_numbered, decode_request,
+    DecodeError, RequestFrame, decode_metadata_brokers, decode_numbered, decode_request,
     decode_response, describe_unserved_version, encode_numbered, encode_request, encode_response,
 };

@@ -22,7 +22,7 @@ impl StrBytes {
     }
 
     /// A string with the memory of `bytes`. Fails if they are not UTF-8.
-    pub fn from_utf8(bytes: Bytes) -> Result<Self, std::str::Utf8Error> {
+    pub(crate) fn from_utf8(bytes: Bytes) -> Result<Self, std::str::Utf8Error> {
         ByteString::try_from(bytes).map(Self)
     }
 

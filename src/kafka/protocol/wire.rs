@@ -2,7 +2,7 @@
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-use super::api::{ApiKey, ApiList, Request, Response, supported_versions};
+use super::api::{ApiKey, Request, Response, supported_versions};
 use super::codec::{Codec, Message, Record};
 use super::messages::metadata_response::{MetadataResponse, MetadataResponseBroker};
 use super::messages::{RequestHeader, ResponseHeader};
@@ -68,54 +68,8 @@ impl RequestFrame {
     }
 }
 
-/// A client's side of the protocol, for all APIs or for some. A program links in only the schemas
-/// of the APIs that its `Wire`s list.
-#[derive(Clone, Copy)]
-pub struct Wire {
-    /// Like [`encode_request`].
-    pub encode_request: EncodeRequest,
-    /// Like [`decode_response`].
-    pub decode_response: DecodeResponse,
-}
-
 /// A message, and its first flexible version.
 type Body<'a> = (&'a mut dyn Record, i16);
-type EncodeRequest = fn(i16, i32, Option<&str>, Request) -> Result<Bytes, DecodeError>;
-type DecodeResponse = fn(ApiKey, i16, Bytes) -> Result<(i32, Response), DecodeError>;
-
-impl Wire {
-    /// For all APIs.
-    pub const ALL: Self = Self {
-        encode_request,
-        decode_response,
-    };
-
-    /// For the listed APIs. Others fail with [`DecodeError::UnknownApi`].
-    pub const fn only<L: ApiList>() -> Self {
-        Self {
-            encode_request: |version, correlation_id, client_id, mut body| {
-                let key = body.key();
-                let message = body.listed_message::<L>().ok_or(unknown(key as i16))?;
-                write_request(key as i16, version, correlation_id, client_id, message)
-            },
-            decode_response: |key, version, frame| {
-                let mut response = Response::listed_blank::<L>(key).ok_or(unknown(key as i16))?;
-                let message = response.listed_message::<L>().ok_or(unknown(key as i16))?;
-                Ok((
-                    read_response(key as i16, version, frame, message)?,
-                    response,
-                ))
-            },
-        }
-    }
-}
-
-/// Leaves out the functions' addresses, which differ between runs.
-impl std::fmt::Debug for Wire {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Wire").finish_non_exhaustive()
-    }
-}
 
 /// Reads a request frame (without its length prefix).
 pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
@@ -380,43 +334,4 @@ impl Record for NoFields {
     fn fields(&mut self, _: &mut Codec) {}
 
     fn tagged(&mut self, _: &mut Codec) {}
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    struct Two;
-
-    impl ApiList for Two {
-        const KEYS: &[ApiKey] = &[ApiKey::ApiVersions, ApiKey::Fetch];
-    }
-
-    #[test]
-    fn a_wire_of_some_apis_treats_them_like_that_of_all_and_refuses_the_others() {
-        for key in (0..=i16::MAX).filter_map(|key| ApiKey::try_from(key).ok()) {
-            let (first, last) = supported_versions(key);
-            for version in first..=last {
-                let frame = encode_response(version, 7, Response::blank(key))
-                    .unwrap()
-                    .slice(4..);
-                let results = |wire: Wire| {
-                    let request =
-                        (wire.encode_request)(version, 7, Some("client"), Request::blank(key));
-                    (request, (wire.decode_response)(key, version, frame.clone()))
-                };
-                let all = results(Wire::ALL);
-                assert!(all.0.is_ok() && all.1.is_ok(), "{key:?} {version}");
-                let refused = (Err(unknown(key as i16)), Err(unknown(key as i16)));
-                assert_eq!(
-                    results(Wire::only::<Two>()),
-                    if Two::KEYS.contains(&key) {
-                        all
-                    } else {
-                        refused
-                    }
-                );
-            }
-        }
-    }
 }

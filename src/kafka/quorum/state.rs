@@ -27,7 +27,7 @@ pub struct QuorumState {
 
 impl QuorumState {
     /// The bytes that storage keeps.
-    pub fn encode(self) -> Bytes {
+    pub(crate) fn encode(self) -> Bytes {
         let mut w = Writer::default();
         w.i16(1);
         w.i32(self.epoch.0);

@@ -514,10 +514,9 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// Appends a coordinator's records as leader. Returns the end offset (exclusive): the records
-    /// are committed when the high watermark reaches it in the same leader epoch. With `acks_all`,
-    /// the append is refused below `min.insync.replicas`.
-    pub fn append_as_leader(
+    /// `append_one_of_several`, and the end of the turn.
+    #[cfg(test)]
+    pub(crate) fn append_as_leader(
         &mut self,
         turn: &mut Turn<'_>,
         tp: &TopicPartition,
@@ -529,8 +528,12 @@ impl ReplicaManager {
         end
     }
 
-    /// Like `append_as_leader`, but followers get the records only with `end_appends`: all appends
-    /// until then in one response, and so in one write.
+    /// Appends a coordinator's records as leader. Returns the end offset (exclusive): the records
+    /// are committed when the high watermark reaches it in the same leader epoch. With `acks_all`,
+    /// the append is refused below `min.insync.replicas`.
+    ///
+    /// Followers get the records only with `end_appends`: all appends until then in one response,
+    /// and so in one write.
     pub fn append_one_of_several(
         &mut self,
         turn: &mut Turn<'_>,

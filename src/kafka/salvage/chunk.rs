@@ -11,9 +11,9 @@ use tabmq_protocol::batch::{BatchHeader, MAGIC_AT, validate_stored};
 use tabmq_protocol::checksum::crc32c;
 
 /// The offsets that JavaScript can count. Any other one is damage.
-pub const OFFSETS: Range<Offset> = Offset::ZERO..Offset(1 << 52);
+pub(crate) const OFFSETS: Range<Offset> = Offset::ZERO..Offset(1 << 52);
 /// The size of a chunk's head in a data file (`storage/folder/extent.rs`).
-pub const HEAD_BYTES: usize = 16;
+pub(crate) const HEAD_BYTES: usize = 16;
 /// The end of a seal (`log/seal.rs`).
 const SEAL_MARK: &[u8] = b"SEAL";
 /// The size of each transaction marker.
@@ -24,7 +24,7 @@ const RECHECKS_MAX: usize = 16;
 
 /// A batch whose checksum is right.
 #[derive(Debug, Clone)]
-pub struct Batch {
+pub(crate) struct Batch {
     pub header: BatchHeader,
     pub bytes: Bytes,
     /// True if a seal confirms the base offset and the leader epoch, which the checksum leaves out.
@@ -36,7 +36,7 @@ pub struct Batch {
 
 /// What could be read of one or more chunks.
 #[derive(Debug, Default)]
-pub struct Contents {
+pub(crate) struct Contents {
     pub batches: Vec<Batch>,
     /// The sealed headers of damaged batches that can't be transaction markers.
     pub lost_records: Vec<BatchHeader>,
@@ -48,7 +48,7 @@ pub struct Contents {
 impl Contents {
     /// Adds a chunk, or several whose borders are lost. No batch is below its base.
     /// `must_be_sealed`: see `stored_batches`.
-    pub fn add(&mut self, chunk: &Chunk, must_be_sealed: bool) {
+    pub(crate) fn add(&mut self, chunk: &Chunk, must_be_sealed: bool) {
         let Chunk { base, bytes } = chunk;
         let is_intact =
             bytes.ends_with(SEAL_MARK) && stored_batches(chunk, true).all(|found| found.is_ok());
@@ -125,7 +125,7 @@ impl Contents {
 }
 
 /// What looks like a batch at this position. Its checksum is not checked.
-pub fn batch_at(bytes: &Bytes, at: usize) -> Option<(BatchHeader, Bytes)> {
+pub(crate) fn batch_at(bytes: &Bytes, at: usize) -> Option<(BatchHeader, Bytes)> {
     let header = BatchHeader::parse(&bytes[at..]).ok()?;
     let size = header.size_in_bytes();
     (size <= bytes.len() - at && OFFSETS.contains(&header.base_offset))
@@ -194,7 +194,7 @@ fn is_seal_of(batches: &[Batch], rest: &[u8]) -> bool {
 }
 
 /// The base and the size of the chunk whose head `bytes` begin with.
-pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
+pub(crate) fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
     let mut head = bytes.get(..HEAD_BYTES)?;
     let base = Offset(head.get_i64());
     let size = head.get_u32() as usize;
@@ -204,7 +204,7 @@ pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
 
 /// The chunks in a part of a data file, each with the range that it takes. Bytes without a head get
 /// the base of the chunk before them, or else `first`.
-pub fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
+pub(crate) fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
     let mut chunks = Vec::new();
     let mut at = 0;
     let mut base = first;

@@ -25,7 +25,7 @@ type ExcludedTxns = BTreeMap<(ProducerId, Offset), (Offset, Uncommitted)>;
 
 /// Reads the merged replicas of a log, without markers and without transactions that are not
 /// committed.
-pub struct Committed<'a> {
+pub(crate) struct Committed<'a> {
     pub merge: Merge<'a>,
     /// The producers whose commit is decided, but may lack its markers.
     committing: BTreeSet<ProducerId>,
@@ -35,7 +35,7 @@ pub struct Committed<'a> {
 }
 
 impl<'a> Committed<'a> {
-    pub fn new(merge: Merge<'a>, committing: &BTreeSet<ProducerId>) -> Self {
+    pub(crate) fn new(merge: Merge<'a>, committing: &BTreeSet<ProducerId>) -> Self {
         Committed {
             merge,
             committing: committing.clone(),
@@ -43,7 +43,7 @@ impl<'a> Committed<'a> {
         }
     }
 
-    pub async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
+    pub(crate) async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
         while let Some(batch) = self.merge.next(host).await? {
             let header = &batch.header;
             let base = batch.header.base_offset;
@@ -72,7 +72,7 @@ impl<'a> Committed<'a> {
     }
 
     /// Calls `on_record` with each remaining record.
-    pub async fn replay(
+    pub(crate) async fn replay(
         &mut self,
         host: &impl Host,
         on_record: &mut dyn FnMut(Record),

@@ -209,7 +209,7 @@ fn label_of(bytes: &[u8]) -> Option<LogId> {
 }
 
 /// Reads a topic id and a partition.
-pub fn log_of(bytes: &[u8; 20]) -> LogId {
+pub(crate) fn log_of(bytes: &[u8; 20]) -> LogId {
     let mut bytes = &bytes[..];
     LogId {
         topic_id: TopicId(Uuid::from_u128(bytes.get_u128())),

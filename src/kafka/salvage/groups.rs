@@ -12,14 +12,14 @@ use tabmq_protocol::records::Record;
 
 /// The latest value of each key. `None` is a tombstone.
 #[derive(Default)]
-pub struct Coordinators {
+pub(crate) struct Coordinators {
     pub offsets: BTreeMap<(String, TopicName, PartitionIndex), Option<OffsetValue>>,
     pub shares: BTreeMap<ShareKey, Option<ShareState>>,
     transactions: BTreeMap<String, Option<Transaction>>,
 }
 
 impl Coordinators {
-    pub fn apply_offset(&mut self, record: Record) {
+    pub(crate) fn apply_offset(&mut self, record: Record) {
         if let Some(GroupRecord::Offset {
             group,
             topic,
@@ -31,13 +31,13 @@ impl Coordinators {
         }
     }
 
-    pub fn apply_share(&mut self, record: Record) {
+    pub(crate) fn apply_share(&mut self, record: Record) {
         let decoded = ShareRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
         self.shares
             .extend(decoded.map(|decoded| (decoded.key, decoded.value)));
     }
 
-    pub fn apply_transaction(&mut self, record: Record) {
+    pub(crate) fn apply_transaction(&mut self, record: Record) {
         let decoded = TxnRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
         self.transactions
             .extend(decoded.map(|decoded| (decoded.id, decoded.value)));
@@ -45,12 +45,12 @@ impl Coordinators {
 
     /// Forgets all transactions. Call it if their log has a gap, because a producer may have begun
     /// another transaction since its last readable commit.
-    pub fn forget_transactions(&mut self) {
+    pub(crate) fn forget_transactions(&mut self) {
         self.transactions.clear();
     }
 
     /// The producers that were told of their commit, whose markers may not be written yet.
-    pub fn committing(&self) -> BTreeSet<ProducerId> {
+    pub(crate) fn committing(&self) -> BTreeSet<ProducerId> {
         let decided = self
             .transactions
             .values()

@@ -22,4 +22,4 @@ pub trait Host {
     async fn write(&self, topic: &str, path: &str, bytes: &[u8]) -> Result<(), Stopped>;
 }
 
-pub const WHOLE: Range<u32> = 0..u32::MAX;
+pub(crate) const WHOLE: Range<u32> = 0..u32::MAX;

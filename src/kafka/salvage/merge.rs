@@ -28,7 +28,7 @@ struct Rank {
 
 /// Reads the replicas of a log as one log, choosing the best copy of each batch.
 #[derive(Clone)]
-pub struct Merge<'a> {
+pub(crate) struct Merge<'a> {
     /// The unread spans, in descending order of their offsets.
     spans: Vec<&'a Span>,
     pending: BTreeMap<Rank, Batch>,
@@ -56,7 +56,7 @@ pub struct Merge<'a> {
 }
 
 impl<'a> Merge<'a> {
-    pub async fn new(host: &impl Host, log: &'a Log) -> Result<Merge<'a>, Stopped> {
+    pub(crate) async fn new(host: &impl Host, log: &'a Log) -> Result<Merge<'a>, Stopped> {
         let segments = log.segments();
         let rows = || segments.values().flatten();
         let first_bases = log
@@ -101,7 +101,7 @@ impl<'a> Merge<'a> {
     }
 
     /// Also reads what is left of the records below the log start offset.
-    pub fn with_deleted(mut self, log: &'a Log) -> Merge<'a> {
+    pub(crate) fn with_deleted(mut self, log: &'a Log) -> Merge<'a> {
         let start = std::mem::take(&mut self.end);
         self.retained_from = self.retained_from.max(start);
         self.spans.extend(
@@ -115,7 +115,7 @@ impl<'a> Merge<'a> {
 
     /// The next batch. The epoch in its `header` never decreases, but the epoch in its `bytes` may
     /// be damaged.
-    pub async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
+    pub(crate) async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
         loop {
             // Load every span that may have a copy of the next batch.
             let base = self.pending.first_key_value().map(|(rank, _)| rank.base);

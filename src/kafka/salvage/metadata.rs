@@ -19,7 +19,7 @@ use crate::survey::{Log, Survey};
 
 /// The topics, partitions and configs that could be read from the metadata log.
 #[derive(Default)]
-pub struct Metadata {
+pub(crate) struct Metadata {
     pub ids: BTreeMap<TopicName, TopicId>,
     pub names: BTreeMap<TopicId, TopicName>,
     pub partitions: BTreeMap<LogId, PartitionState>,
@@ -41,7 +41,7 @@ struct Snapshot {
 impl Metadata {
     /// Replays the snapshots, and then the whole log. Records that a snapshot already has lead to
     /// the same state again.
-    pub async fn read(host: &impl Host, survey: &Survey) -> Result<Metadata, Stopped> {
+    pub(crate) async fn read(host: &impl Host, survey: &Survey) -> Result<Metadata, Stopped> {
         let mut metadata = Metadata::default();
         let empty_log = Log::default();
         let log = survey.logs.get(&LogId::METADATA).unwrap_or(&empty_log);
@@ -106,7 +106,7 @@ impl Metadata {
     }
 
     /// Gives a topic its name. An earlier topic with that name becomes unnamed.
-    pub fn name(&mut self, id: TopicId, name: TopicName) {
+    pub(crate) fn name(&mut self, id: TopicId, name: TopicName) {
         if let Some(earlier) = self.ids.insert(name.clone(), id) {
             self.names.remove(&earlier);
         }
@@ -197,7 +197,7 @@ fn snapshots_in(bytes: &Bytes) -> Vec<Snapshot> {
     snapshots
 }
 
-pub fn begins_snapshot(batch: &Bytes) -> bool {
+pub(crate) fn begins_snapshot(batch: &Bytes) -> bool {
     matches!(
         read_control(batch).as_deref(),
         Ok([(_, ControlRecord::SnapshotHeader { .. }), ..])

@@ -26,12 +26,12 @@ const SAMPLE_RECORDS: usize = 100;
 /// topics are random.
 const FIRST_INVENTED: u128 = 1 << 32;
 
-pub fn is_invented(id: TopicId) -> bool {
+pub(crate) fn is_invented(id: TopicId) -> bool {
     (FIRST_INVENTED..2 * FIRST_INVENTED).contains(&id.0.as_u128())
 }
 
 /// The internal topic whose records these spans have.
-pub async fn recognize(
+pub(crate) async fn recognize(
     host: &impl Host,
     spans: impl Iterator<Item = &Span>,
 ) -> Result<Option<&'static str>, Stopped> {

@@ -12,7 +12,7 @@ use tabmq_journal::record::{self, CONTENT, ENTRY, EXCHANGE, FORMAT, QUEUE, VHOST
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record};
 
 /// True if these records can only be the queue server's.
-pub fn are_of_queues(records: &[Record]) -> bool {
+pub(crate) fn are_of_queues(records: &[Record]) -> bool {
     let is_distinctive = |record: &Record| match record.key.as_deref().unwrap_or_default() {
         key @ [CONTENT, 0, ..] => key.len() == 13,
         key @ [ENTRY, 0, ..] => key.len() == 17,
@@ -31,7 +31,7 @@ pub fn are_of_queues(records: &[Record]) -> bool {
 
 /// The offset up to which a queue has consumed a partition.
 #[derive(Clone, Copy)]
-pub struct ConsumedTo {
+pub(crate) struct ConsumedTo {
     /// The queue's id.
     pub queue: u64,
     pub log: LogId,
@@ -40,7 +40,7 @@ pub struct ConsumedTo {
 
 /// A summary of the records in `__queues`.
 #[derive(Default)]
-pub struct Queues {
+pub(crate) struct Queues {
     /// The queues' positions in partitions, by the record's key.
     pub positions: BTreeMap<Vec<u8>, ConsumedTo>,
     /// The ids of the queues and exchanges that have a definition.
@@ -55,7 +55,7 @@ pub struct Queues {
 }
 
 impl Queues {
-    pub fn apply(&mut self, record: &Record) {
+    pub(crate) fn apply(&mut self, record: &Record) {
         self.timestamp = record.timestamp;
         let mut key = record.key.clone().unwrap_or_default();
         let mut value = record.value.clone();
@@ -103,7 +103,7 @@ impl Queues {
     }
 
     /// The ids and the new names of the queues whose definitions are lost.
-    pub fn undefined(&self) -> impl Iterator<Item = (u64, String)> {
+    pub(crate) fn undefined(&self) -> impl Iterator<Item = (u64, String)> {
         self.with_messages
             .difference(&self.defined)
             .map(|id| (*id, format!("salvaged-{id}")))
@@ -111,7 +111,7 @@ impl Queues {
 
     /// A batch that defines the lost queues and vhosts again. Without it, the queue server would
     /// delete their messages.
-    pub fn definitions(&self) -> Option<Bytes> {
+    pub(crate) fn definitions(&self) -> Option<Bytes> {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         let mut vhosts = self.vhosts_used.clone();
         let mut push =

@@ -7,9 +7,9 @@ use serde::Serialize;
 use tabmq_base::coded::Coded;
 use tabmq_base::types::{Offset, PartitionIndex};
 
-pub type Configs = BTreeMap<String, String>;
+pub(crate) type Configs = BTreeMap<String, String>;
 /// By topic, and then by the partition's number as text.
-pub type ByPartition<T> = BTreeMap<String, BTreeMap<String, T>>;
+pub(crate) type ByPartition<T> = BTreeMap<String, BTreeMap<String, T>>;
 
 /// What the snapshot's manifest needs, and what the snapshot lacks.
 #[derive(Debug, Default, Serialize)]
@@ -24,7 +24,7 @@ pub struct Report {
 /// A topic in the manifest.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct TopicEntry {
+pub(crate) struct TopicEntry {
     pub topic: String,
     pub replication_factor: usize,
     pub configs: Configs,
@@ -33,7 +33,7 @@ pub struct TopicEntry {
 
 /// A partition in the manifest.
 #[derive(Debug, Default, Serialize)]
-pub struct PartitionEntry {
+pub(crate) struct PartitionEntry {
     pub start: Offset,
     pub end: Offset,
     pub records: u64,
@@ -42,7 +42,7 @@ pub struct PartitionEntry {
 
 /// A group in the manifest, with its committed offsets.
 #[derive(Debug, Default, Serialize)]
-pub struct GroupEntry {
+pub(crate) struct GroupEntry {
     pub group: String,
     pub r#type: &'static str,
     pub configs: Configs,
@@ -52,7 +52,7 @@ pub struct GroupEntry {
 
 /// How far a queue has read a partition.
 #[derive(Debug, Serialize)]
-pub struct Position {
+pub(crate) struct Position {
     pub queue: u64,
     pub topic: String,
     pub partition: PartitionIndex,
@@ -61,7 +61,7 @@ pub struct Position {
 
 /// Offsets of a partition that the snapshot lacks.
 #[derive(Debug, Serialize)]
-pub struct Missing {
+pub(crate) struct Missing {
     pub topic: String,
     pub partition: PartitionIndex,
     pub from: Offset,
@@ -70,7 +70,7 @@ pub struct Missing {
 
 /// Offsets that no replica has. `to` is exclusive, and `None` if the end of the log is lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Gap {
+pub(crate) struct Gap {
     pub from: Offset,
     pub to: Option<Offset>,
 }

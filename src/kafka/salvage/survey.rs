@@ -97,7 +97,7 @@ impl Survey {
 
 impl Log {
     /// The undamaged segment rows of each replica, ascending.
-    pub fn segments(&self) -> BTreeMap<BrokerId, Vec<DecodedRow>> {
+    pub(crate) fn segments(&self) -> BTreeMap<BrokerId, Vec<DecodedRow>> {
         let decode = |(base, bytes): (&Offset, &Bytes)| {
             decode_row(&SegmentRow {
                 base: *base,
@@ -111,7 +111,7 @@ impl Log {
     }
 
     /// The end that a replica's row states for its segment.
-    pub fn segment_end(&self, broker: BrokerId, base: Offset) -> Option<Offset> {
+    pub(crate) fn segment_end(&self, broker: BrokerId, base: Offset) -> Option<Offset> {
         row_end(&SegmentRow {
             base,
             bytes: self.rows.get(&broker)?.get(&base)?.clone(),
@@ -119,7 +119,7 @@ impl Log {
     }
 
     /// The log start offset.
-    pub fn start(&self) -> Offset {
+    pub(crate) fn start(&self) -> Offset {
         self.segments()
             .values()
             .flatten()
@@ -128,7 +128,7 @@ impl Log {
             .unwrap_or_default()
     }
 
-    pub fn live_spans(&self) -> impl Iterator<Item = &Span> {
+    pub(crate) fn live_spans(&self) -> impl Iterator<Item = &Span> {
         self.spans
             .iter()
             .filter(|span| span.status != IndexStatus::Deleted)
@@ -136,7 +136,11 @@ impl Log {
 }
 
 impl Span {
-    pub fn in_memory(broker: BrokerId, Chunk { base, bytes }: Chunk, status: IndexStatus) -> Span {
+    pub(crate) fn in_memory(
+        broker: BrokerId,
+        Chunk { base, bytes }: Chunk,
+        status: IndexStatus,
+    ) -> Span {
         Span {
             broker,
             first: base,
@@ -146,7 +150,7 @@ impl Span {
         }
     }
 
-    pub async fn chunks(&self, host: &impl Host) -> Result<Vec<Chunk>, Stopped> {
+    pub(crate) async fn chunks(&self, host: &impl Host) -> Result<Vec<Chunk>, Stopped> {
         Ok(match &self.location {
             Location::File(blob, range) => {
                 let mut bytes = Vec::from(host.read(*blob, range.clone()).await?);
@@ -169,7 +173,11 @@ impl Span {
         })
     }
 
-    pub async fn read(&self, host: &impl Host, must_be_sealed: bool) -> Result<Contents, Stopped> {
+    pub(crate) async fn read(
+        &self,
+        host: &impl Host,
+        must_be_sealed: bool,
+    ) -> Result<Contents, Stopped> {
         let mut contents = Contents::default();
         for chunk in self.chunks(host).await? {
             contents.add(&chunk, must_be_sealed);

@@ -14,7 +14,7 @@ const DISTANCE_MAX: i64 = 1 << 30;
 const NO_EPOCHS: &[u8] = b"0\n0\n";
 
 /// Writes the batches of one partition into .log files.
-pub struct Writer<'a> {
+pub(crate) struct Writer<'a> {
     topic: &'a str,
     partition: PartitionIndex,
     log_start: Offset,
@@ -25,7 +25,7 @@ pub struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    pub fn new(topic: &'a str, partition: PartitionIndex, log_start: Offset) -> Self {
+    pub(crate) fn new(topic: &'a str, partition: PartitionIndex, log_start: Offset) -> Self {
         let (entry, epoch, base, file) = Default::default();
         Writer {
             topic,
@@ -40,7 +40,7 @@ impl<'a> Writer<'a> {
 
     /// Appends a batch, and raises its offset if it would overlap the batches before it. A
     /// transactional batch becomes an ordinary one.
-    pub async fn push(
+    pub(crate) async fn push(
         &mut self,
         host: &impl Host,
         header: &BatchHeader,
@@ -79,7 +79,7 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
-    pub async fn finish(mut self, host: &impl Host) -> Result<PartitionEntry, Stopped> {
+    pub(crate) async fn finish(mut self, host: &impl Host) -> Result<PartitionEntry, Stopped> {
         if self.entry.bytes == 0 {
             [self.base, self.entry.start, self.entry.end] = [self.log_start; 3];
         }

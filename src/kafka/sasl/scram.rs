@@ -59,7 +59,7 @@ impl ScramMechanism {
     }
 
     /// Whether the author of `proof` knows the password.
-    pub fn verify_proof(self, keys: &Keys, auth_message: &[u8], proof: &[u8]) -> bool {
+    pub(crate) fn verify_proof(self, keys: &Keys, auth_message: &[u8], proof: &[u8]) -> bool {
         let signature = self.hmac(&keys.stored_key, auth_message);
         proof.len() == signature.len() && self.hash(&xor(proof, &signature)) == keys.stored_key
     }
@@ -98,12 +98,12 @@ fn xor(one: &[u8], other: &[u8]) -> Vec<u8> {
 }
 
 /// Writes a user name as a `saslname`.
-pub fn escape_name(name: &str) -> String {
+pub(crate) fn escape_name(name: &str) -> String {
     name.replace('=', "=3D").replace(',', "=2C")
 }
 
 /// The inverse of [`escape_name`]. `None` if an `=` starts neither `=2C` nor `=3D`.
-pub fn unescape_name(escaped: &str) -> Option<String> {
+pub(crate) fn unescape_name(escaped: &str) -> Option<String> {
     let mut parts = escaped.split('=');
     let mut name = parts.next()?.to_owned();
     for part in parts {

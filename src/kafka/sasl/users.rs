@@ -152,7 +152,7 @@ impl ConfiguredUsers {
 }
 
 /// The stored change of one credential.
-pub fn change_of<'a>(
+pub(crate) fn change_of<'a>(
     changes: &'a Changes,
     name: &str,
     mechanism: ScramMechanism,

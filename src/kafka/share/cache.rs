@@ -62,18 +62,18 @@ pub(super) struct Cache {
 }
 
 impl Cache {
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.bytes
     }
 
     /// About how many bytes of the log this many offsets take.
-    pub fn bytes_for(&self, offsets: i64) -> usize {
+    pub(crate) fn bytes_for(&self, offsets: i64) -> usize {
         self.offset_bytes
             .saturating_mul(usize::try_from(offsets).unwrap_or(usize::MAX))
     }
 
     /// Adds the result of a read at `from`. False if it has no batch.
-    pub fn add(&mut self, from: i64, read: &[u8], aborted: Vec<AbortedTransaction>) -> bool {
+    pub(crate) fn add(&mut self, from: i64, read: &[u8], aborted: Vec<AbortedTransaction>) -> bool {
         let mut aborted = Aborted::new(aborted);
         let mut new_spans = Vec::new();
         let mut covered_to = from;
@@ -134,7 +134,7 @@ impl Cache {
     }
 
     /// The spans from `position` on, until the demand is met or the next offset was not read.
-    pub fn stretch(&self, position: i64, demand: Demand) -> Stretch {
+    pub(crate) fn stretch(&self, position: i64, demand: Demand) -> Stretch {
         let start = self.index_of(position);
         let mut stretch = Stretch {
             spans: start..start,
@@ -170,14 +170,14 @@ impl Cache {
     }
 
     /// The spans of a stretch that have a batch.
-    pub fn batches(&self, stretch: &Stretch) -> impl Iterator<Item = &Span> {
+    pub(crate) fn batches(&self, stretch: &Stretch) -> impl Iterator<Item = &Span> {
         self.spans
             .range(stretch.spans.clone())
             .filter(|span| !span.batch.is_empty())
     }
 
     /// Forgets the batches that end below `offset`.
-    pub fn drop_before(&mut self, offset: i64) {
+    pub(crate) fn drop_before(&mut self, offset: i64) {
         while let Some(span) = self.spans.pop_front_if(|span| span.last < offset) {
             self.bytes -= span.batch.len();
         }
@@ -186,7 +186,7 @@ impl Cache {
 
 impl Demand {
     /// All batches up to an offset (exclusive).
-    pub fn until(until: i64) -> Self {
+    pub(crate) fn until(until: i64) -> Self {
         Demand {
             until,
             bytes_min: 0,

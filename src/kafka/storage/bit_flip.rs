@@ -11,7 +11,7 @@ const POLYNOMIAL: u32 = 0x82f6_3b78;
 
 /// Returns the original bytes if at most one bit has flipped, either in `bytes` or in their
 /// checksum `sum`.
-pub fn corrected(bytes: &[u8], sum: u32) -> Option<Cow<'_, [u8]>> {
+pub(crate) fn corrected(bytes: &[u8], sum: u32) -> Option<Cow<'_, [u8]>> {
     let difference = crc32c(bytes) ^ sum;
     if difference.count_ones() <= 1 {
         return Some(Cow::Borrowed(bytes));
@@ -30,6 +30,6 @@ pub fn corrected(bytes: &[u8], sum: u32) -> Option<Cow<'_, [u8]>> {
 }
 
 /// Yields `number`, and then each number that differs from it in one bit.
-pub fn with_flips(number: u32) -> impl Iterator<Item = u32> {
+pub(crate) fn with_flips(number: u32) -> impl Iterator<Item = u32> {
     std::iter::once(number).chain((0..32).map(move |bit| number ^ (1 << bit)))
 }

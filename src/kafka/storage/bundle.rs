@@ -53,7 +53,7 @@ pub fn bundle(chunks: &[Chunk]) -> Chunk {
 }
 
 /// Makes rows of these chunks. Small chunks share a row of up to `CHUNK_BYTES_MAX`.
-pub fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
+pub(crate) fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
     let mut rows = Vec::new();
     let mut first = 0;
     let mut size = 0;
@@ -99,7 +99,7 @@ pub fn unbundle(rows: &[Chunk]) -> Vec<Chunk> {
 }
 
 /// The number of chunks that a row was written with.
-pub fn count_of(row: &Chunk) -> usize {
+pub(crate) fn count_of(row: &Chunk) -> usize {
     head_of(&row.bytes).map_or(1, |head| head.len() / BYTES_EACH)
 }
 
@@ -120,7 +120,7 @@ fn head_of(row: &[u8]) -> Option<Cow<'_, [u8]>> {
 }
 
 /// The ends of the range of chunks that a change deletes, where they may fall into a bundle.
-pub fn ends_of(change: &Change) -> Vec<Offset> {
+pub(crate) fn ends_of(change: &Change) -> Vec<Offset> {
     let mut ends = Vec::new();
     for end in [change.chunks_gone.start, change.chunks_gone.end] {
         if !change.chunks_gone.is_empty() && end > Offset::ZERO && end < ALL.end {
@@ -132,7 +132,7 @@ pub fn ends_of(change: &Change) -> Vec<Offset> {
 
 /// Turns a change of chunks into one of rows. `rows` must have each row into which an end of its
 /// range falls: the chunks of such a row that are outside the range are put again.
-pub fn in_rows(change: &mut Change, rows: &MemoryStorage) {
+pub(crate) fn in_rows(change: &mut Change, rows: &MemoryStorage) {
     let range = change.chunks_gone.clone();
     let split_row_at = |end: Offset| {
         let mut before = unbundle(rows.below(change.log, end).as_slice());

@@ -7,7 +7,7 @@ use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoOp, SegmentRow};
 
 /// The range of all bases.
-pub const ALL: Range<Offset> = Offset(i64::MIN)..Offset(i64::MAX);
+pub(crate) const ALL: Range<Offset> = Offset(i64::MIN)..Offset(i64::MAX);
 /// An empty range.
 pub const NONE: Range<Offset> = Offset::ZERO..Offset::ZERO;
 
@@ -40,7 +40,7 @@ impl Change {
 
     /// Calls `on_change` with each change of an operation, in order. `Read` and `WriteMeta` have
     /// none.
-    pub fn each_of(op: IoOp, on_change: &mut dyn FnMut(Change)) {
+    pub(crate) fn each_of(op: IoOp, on_change: &mut dyn FnMut(Change)) {
         let Some(log) = op.log() else { return };
         let (chunks_gone, rows_gone, chunks, rows) = match op {
             IoOp::Append { chunks, rows, .. } => (NONE, NONE, chunks, rows),
@@ -77,7 +77,7 @@ impl Change {
     }
 
     /// True if it deletes a range.
-    pub fn deletes(&self) -> bool {
+    pub(crate) fn deletes(&self) -> bool {
         !self.chunks_gone.is_empty() || !self.rows_gone.is_empty()
     }
 }

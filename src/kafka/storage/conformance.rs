@@ -9,7 +9,7 @@ use tabmq_log::io::{Chunk, Claim, IoId, IoOp, IoResult, Recovered, SegmentRow};
 
 /// The action of a step.
 #[derive(Debug, Clone)]
-pub enum Action {
+pub(crate) enum Action {
     /// Execute the operation and wait for its result.
     Execute(IoOp),
     /// Let the next write fail.
@@ -68,7 +68,7 @@ pub async fn check(subject: &mut impl Subject) -> Result<(), String> {
 
 /// The actual outcome of a step.
 #[derive(Debug, Clone)]
-pub enum Found {
+pub(crate) enum Found {
     /// An operation's result.
     Result(IoResult),
     /// The contents that opening recovered.
@@ -77,7 +77,7 @@ pub enum Found {
 
 /// The expected outcome of a step.
 #[derive(Debug, Clone)]
-pub enum Expect {
+pub(crate) enum Expect {
     /// Nothing to check.
     Nothing,
     /// `IoResult::Done`.
@@ -101,7 +101,7 @@ pub enum Expect {
 /// The segment rows and the last segment's chunks of one log, each as base and content. Both are
 /// empty if the log does not exist.
 #[derive(Debug, Clone, Default)]
-pub struct StateOf {
+pub(crate) struct StateOf {
     /// Segment rows.
     pub rows: Vec<(i64, &'static str)>,
     /// Chunks of the last segment.
@@ -110,7 +110,7 @@ pub struct StateOf {
 
 /// An action and its expected result.
 #[derive(Debug, Clone)]
-pub struct Step {
+pub(crate) struct Step {
     /// The rule that this step checks.
     pub rule: &'static str,
     /// The action.
@@ -122,7 +122,7 @@ pub struct Step {
 impl Step {
     /// Compares the actual result with the expected one. The error names the rule and the
     /// difference.
-    pub fn check(&self, found: &Found) -> Result<(), String> {
+    pub(crate) fn check(&self, found: &Found) -> Result<(), String> {
         let agrees = match (&self.expect, found) {
             (Expect::Nothing, _) => true,
             (Expect::Done, Found::Result(result)) => *result == IoResult::Done,
@@ -190,7 +190,7 @@ fn same<'a>(expected: &[(i64, &str)], found: impl Iterator<Item = (Offset, &'a B
 }
 
 /// The log that most steps use.
-pub fn first_log() -> LogId {
+pub(crate) fn first_log() -> LogId {
     LogId {
         topic_id: TopicId(Uuid::from_u128(0xC0F0)),
         partition: PartitionIndex(0),
@@ -198,7 +198,7 @@ pub fn first_log() -> LogId {
 }
 
 /// Another partition of the same topic. In every order of keys, it is next to the first log.
-pub fn second_log() -> LogId {
+pub(crate) fn second_log() -> LogId {
     LogId {
         partition: PartitionIndex(1),
         ..first_log()
@@ -206,7 +206,7 @@ pub fn second_log() -> LogId {
 }
 
 /// All steps. The chunks contain plain text, because a storage does not read batches.
-pub fn steps() -> Vec<Step> {
+pub(crate) fn steps() -> Vec<Step> {
     let mut suite = Suite(Vec::new());
     appends_and_reads(&mut suite);
     truncations(&mut suite);

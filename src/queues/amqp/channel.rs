@@ -27,14 +27,14 @@ use crate::publisher::{HeldAck, Publisher};
 use crate::topology::Topology;
 
 /// The class and number of channel.open.
-pub const OPEN: (u16, u16) = (20, 10);
+pub(crate) const OPEN: (u16, u16) = (20, 10);
 const CLOSE: (u16, u16) = (20, 40);
 const CLOSE_OK: (u16, u16) = (20, 41);
 const GET: (u16, u16) = (60, 70);
 const COMMIT: (u16, u16) = (90, 20);
 
 /// The parts of the server and of the connection that a channel's methods change.
-pub struct Context<'a> {
+pub(crate) struct Context<'a> {
     pub queues: &'a mut Queues,
     pub outbox: &'a mut Outbox,
 }
@@ -63,7 +63,7 @@ enum Reply {
 
 /// One channel: its publisher, its consumers, and the replies that wait for their barriers.
 #[derive(Debug, Clone)]
-pub struct Channel {
+pub(crate) struct Channel {
     session: SessionId,
     state: State,
     replies: VecDeque<Reply>,
@@ -86,7 +86,7 @@ pub struct Channel {
 
 impl Channel {
     /// Opens the session, and answers channel.open.
-    pub fn open(session: SessionId, context: &mut Context) -> Self {
+    pub(crate) fn open(session: SessionId, context: &mut Context) -> Self {
         context.queues.open_session(session);
         context
             .outbox
@@ -109,24 +109,24 @@ impl Channel {
         }
     }
 
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         matches!(self.state, State::Open)
     }
 
-    pub fn is_draining(&self) -> bool {
+    pub(crate) fn is_draining(&self) -> bool {
         matches!(self.state, State::Draining { .. })
     }
 
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         matches!(self.state, State::Closed)
     }
 
-    pub fn pending_replies(&self) -> usize {
+    pub(crate) fn pending_replies(&self) -> usize {
         self.replies.len()
     }
 
     /// The bytes of its open transaction and its incomplete message.
-    pub fn held_bytes(&self) -> usize {
+    pub(crate) fn held_bytes(&self) -> usize {
         self.publisher.held_bytes()
             + self
                 .assembler
@@ -135,7 +135,7 @@ impl Channel {
     }
 
     /// True if this frame gives the queues more to store.
-    pub fn is_publishing(&self, frame: &Frame) -> bool {
+    pub(crate) fn is_publishing(&self, frame: &Frame) -> bool {
         match frame.method_id() {
             Some(id) => id == COMMIT && self.publisher.held_bytes() > 0,
             None => self.assembler.is_some(),
@@ -145,7 +145,7 @@ impl Channel {
     /// True if this frame must wait for an output of the queues, because its answer could overtake
     /// an earlier one or fill the memory. Only a client that does not wait for its replies sends
     /// such a frame.
-    pub fn is_busy_for(&self, frame: &Frame) -> bool {
+    pub(crate) fn is_busy_for(&self, frame: &Frame) -> bool {
         let Some(id) = frame.method_id().filter(|_| self.is_open()) else {
             return false;
         };
@@ -156,7 +156,7 @@ impl Channel {
     }
 
     /// Takes a method, header or body frame. An exception that is returned closes the connection.
-    pub fn receive(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
+    pub(crate) fn receive(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
         if !self.is_open() {
             self.receive_while_closing(&frame, context);
             return Ok(());
@@ -166,7 +166,7 @@ impl Channel {
     }
 
     /// Takes an `Output::Barrier`. An exception that is returned closes the connection.
-    pub fn barrier(&mut self, context: &mut Context) -> Result<(), Exception> {
+    pub(crate) fn barrier(&mut self, context: &mut Context) -> Result<(), Exception> {
         let method = match self.replies.pop_front() {
             Some(Reply::Send(method)) => method,
             Some(Reply::Cancelled(consumer, method)) => {
@@ -192,7 +192,7 @@ impl Channel {
     }
 
     /// Closes the channel for a soft exception, and returns any other.
-    pub fn catch(
+    pub(crate) fn catch(
         &mut self,
         result: Result<(), Exception>,
         context: &mut Context,
@@ -206,7 +206,11 @@ impl Channel {
 
     /// Takes an `Output::Failed`. The topic of a stream may have been refused, so a waiting
     /// declare-ok and all later replies give way to the exception.
-    pub fn failed(&mut self, exception: Exception, context: &mut Context) -> Result<(), Exception> {
+    pub(crate) fn failed(
+        &mut self,
+        exception: Exception,
+        context: &mut Context,
+    ) -> Result<(), Exception> {
         let is_declare =
             |reply: &Reply| matches!(reply, Reply::Send(Some(Method::QueueDeclareOk { .. })));
         for reply in self
@@ -223,7 +227,7 @@ impl Channel {
     }
 
     /// Takes an `Output::Delivery`.
-    pub fn deliver(&mut self, delivery: &Delivery, outbox: &mut Outbox) {
+    pub(crate) fn deliver(&mut self, delivery: &Delivery, outbox: &mut Outbox) {
         let Some(consumer) = delivery.consumer else {
             self.is_getting = false;
             return outbox.get_ok(self.number(), self.unacked.add(delivery.id), delivery);
@@ -240,7 +244,7 @@ impl Channel {
     }
 
     /// Takes an `Output::Cancelled`. `notify` is true if the client understands basic.cancel.
-    pub fn cancelled(&mut self, consumer: ConsumerId, notify: bool, context: &mut Context) {
+    pub(crate) fn cancelled(&mut self, consumer: ConsumerId, notify: bool, context: &mut Context) {
         let Some(consumer_tag) = self
             .consumers
             .remove(consumer)
@@ -263,7 +267,7 @@ impl Channel {
     }
 
     /// Takes an `Output::Confirm`.
-    pub fn confirm(&mut self, ticket: u64, accepted: bool, context: &mut Context) {
+    pub(crate) fn confirm(&mut self, ticket: u64, accepted: bool, context: &mut Context) {
         match self.publisher.confirm(ticket, accepted, context.outbox) {
             // A commit that has failed half way is answered by its exception.
             Some(_)
@@ -282,7 +286,7 @@ impl Channel {
     }
 
     /// Begins to close, with an exception to report or without.
-    pub fn drain(&mut self, exception: Option<Exception>, context: &mut Context) {
+    pub(crate) fn drain(&mut self, exception: Option<Exception>, context: &mut Context) {
         match &mut self.state {
             State::Open => {
                 self.state = State::Draining {
@@ -311,7 +315,7 @@ impl Channel {
     }
 
     /// Ends a draining channel. Replies and confirms that still wait are not sent.
-    pub fn end(&mut self, context: &mut Context) {
+    pub(crate) fn end(&mut self, context: &mut Context) {
         let State::Draining {
             exception,
             owes_close_ok,
@@ -677,7 +681,7 @@ impl Channel {
 }
 
 /// Decodes a method frame, and refuses any other frame.
-pub fn decode(frame: &Frame) -> Result<Method, Exception> {
+pub(crate) fn decode(frame: &Frame) -> Result<Method, Exception> {
     let payload = match frame.method_id() {
         // Publish, ack, reject and nack share the received chunk. Other methods are copied, because
         // their strings and tables may be kept, and must not hold a whole chunk in memory.

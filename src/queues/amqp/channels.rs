@@ -12,7 +12,7 @@ use crate::limits::{BODY_BYTES_MAX, DRAIN_TIMEOUT, HELD_BYTES_MAX};
 
 /// The channels of one connection.
 #[derive(Debug, Clone)]
-pub struct Channels {
+pub(crate) struct Channels {
     connection: ConnectionId,
     /// The negotiated `channel_max`. As in RabbitMQ it limits how many are open, not their numbers.
     pub count_max: u16,
@@ -24,7 +24,7 @@ pub struct Channels {
 }
 
 impl Channels {
-    pub fn new(connection: ConnectionId) -> Self {
+    pub(crate) fn new(connection: ConnectionId) -> Self {
         Self {
             connection,
             count_max: 0,
@@ -35,30 +35,30 @@ impl Channels {
         }
     }
 
-    pub fn get(&self, number: u16) -> Option<&Channel> {
+    pub(crate) fn get(&self, number: u16) -> Option<&Channel> {
         self.by_number.get(&number).map(|channel| &**channel)
     }
 
-    pub fn pending_replies(&self) -> usize {
+    pub(crate) fn pending_replies(&self) -> usize {
         self.pending_replies
     }
 
-    pub fn is_draining(&self) -> bool {
+    pub(crate) fn is_draining(&self) -> bool {
         !self.drains.is_empty()
     }
 
-    pub fn deadline(&self) -> Option<Instant> {
+    pub(crate) fn deadline(&self) -> Option<Instant> {
         self.drains.values().min().copied()
     }
 
-    pub fn postpone(&mut self, by: Duration) {
+    pub(crate) fn postpone(&mut self, by: Duration) {
         self.drains
             .values_mut()
             .for_each(|deadline| *deadline = *deadline + by);
     }
 
     /// Takes a method, header or body frame. An exception closes the connection.
-    pub fn receive(
+    pub(crate) fn receive(
         &mut self,
         now: Instant,
         frame: Frame,
@@ -86,7 +86,7 @@ impl Channels {
     }
 
     /// Changes a channel, if it exists, and keeps the totals and the deadlines up to date.
-    pub fn update<T>(
+    pub(crate) fn update<T>(
         &mut self,
         now: Instant,
         number: u16,
@@ -113,14 +113,14 @@ impl Channels {
     }
 
     /// Begins to close all channels, for the end of the connection.
-    pub fn drain(&mut self, now: Instant, context: &mut Context) {
+    pub(crate) fn drain(&mut self, now: Instant, context: &mut Context) {
         for number in self.by_number.keys().copied().collect::<Vec<_>>() {
             self.update(now, number, |channel| channel.drain(None, context));
         }
     }
 
     /// Ends the channels that have drained for too long.
-    pub fn tick(&mut self, now: Instant, context: &mut Context) {
+    pub(crate) fn tick(&mut self, now: Instant, context: &mut Context) {
         let due: Vec<_> = self
             .drains
             .iter()

@@ -17,32 +17,38 @@ pub struct Confirms {
 
 impl Confirms {
     /// The number of the next publish, from 1.
-    pub fn next_ticket(&self) -> u64 {
+    pub(crate) fn next_ticket(&self) -> u64 {
         self.last_ticket + 1
     }
 
     /// Notes that the queues have taken the publish with `next_ticket`, and owe its confirm.
-    pub fn expect(&mut self) {
+    pub(crate) fn expect(&mut self) {
         self.last_ticket += 1;
         self.waiting.insert(self.last_ticket);
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.waiting.is_empty()
     }
 
     /// Takes a confirm that the client gets no frame for.
-    pub fn forget(&mut self, ticket: u64) {
+    pub(crate) fn forget(&mut self, ticket: u64) {
         self.waiting.remove(&ticket);
     }
 
     /// Stops extending the last basic.ack, because later acks must follow the frames written since.
-    pub fn end_ack(&mut self) {
+    pub(crate) fn end_ack(&mut self) {
         self.open_ack = None;
     }
 
     /// Writes basic.ack or basic.nack. Acks in order become one frame with `multiple`.
-    pub fn answer(&mut self, channel: u16, ticket: u64, accepted: bool, outbox: &mut Outbox) {
+    pub(crate) fn answer(
+        &mut self,
+        channel: u16,
+        ticket: u64,
+        accepted: bool,
+        outbox: &mut Outbox,
+    ) {
         let is_oldest = self.waiting.first() == Some(&ticket);
         if !self.waiting.remove(&ticket) {
             return;

@@ -15,7 +15,7 @@ struct Consumer {
 
 /// The consumers of a channel, with their tags.
 #[derive(Debug, Clone, Default)]
-pub struct Consumers {
+pub(crate) struct Consumers {
     /// The consumers that are not cancelled. The tag of a cancelled one is free at once.
     active: SortedMap<Bytes, ConsumerId>,
     /// All consumers, including the cancelled ones whose last deliveries may still come.
@@ -23,21 +23,21 @@ pub struct Consumers {
 }
 
 impl Consumers {
-    pub fn is_active(&self, tag: &[u8]) -> bool {
+    pub(crate) fn is_active(&self, tag: &[u8]) -> bool {
         self.active.contains_key(tag)
     }
 
-    pub fn add(&mut self, id: ConsumerId, tag: Bytes, no_ack: bool) {
+    pub(crate) fn add(&mut self, id: ConsumerId, tag: Bytes, no_ack: bool) {
         self.active.insert(tag.clone(), id);
         self.all.insert(id, Consumer { tag, no_ack });
     }
 
-    pub fn tag(&self, id: ConsumerId) -> Option<&Bytes> {
+    pub(crate) fn tag(&self, id: ConsumerId) -> Option<&Bytes> {
         self.all.get(&id).map(|consumer| &consumer.tag)
     }
 
     /// The active consumers that don't acknowledge.
-    pub fn without_acks(&self) -> impl Iterator<Item = ConsumerId> {
+    pub(crate) fn without_acks(&self) -> impl Iterator<Item = ConsumerId> {
         self.active
             .values()
             .copied()
@@ -45,12 +45,12 @@ impl Consumers {
     }
 
     /// Frees the tag.
-    pub fn cancel(&mut self, tag: &[u8]) -> Option<ConsumerId> {
+    pub(crate) fn cancel(&mut self, tag: &[u8]) -> Option<ConsumerId> {
         self.active.remove(tag)
     }
 
     /// Forgets a consumer. Returns its tag if it was active.
-    pub fn remove(&mut self, id: ConsumerId) -> Option<Bytes> {
+    pub(crate) fn remove(&mut self, id: ConsumerId) -> Option<Bytes> {
         let tag = self.all.remove(&id)?.tag;
         (self.active.get(&tag) == Some(&id)).then(|| {
             self.active.remove(&tag);
@@ -108,7 +108,7 @@ impl Unacked {
     }
 
     /// Undoes `remove`, for a rollback.
-    pub fn restore(&mut self, tag: u64, id: DeliveryId) {
+    pub(crate) fn restore(&mut self, tag: u64, id: DeliveryId) {
         self.by_tag.insert(tag, id);
     }
 }

@@ -11,7 +11,7 @@ use crate::frame::{BASIC_CLASS, ContentHeader, Frame, Kind};
 use crate::limits::FRAME_BYTES_MAX;
 
 /// The class and number of basic.publish.
-pub const PUBLISH: (u16, u16) = (BASIC_CLASS, 40);
+pub(crate) const PUBLISH: (u16, u16) = (BASIC_CLASS, 40);
 /// The estimated memory of a held message, besides its bytes.
 const OVERHEAD_BYTES: usize = 256;
 /// Room for the usual properties, so that they need no second allocation.
@@ -20,7 +20,7 @@ const PROPERTIES_BYTES_USUAL: usize = 16;
 /// A whole publish. Its properties are not decoded, so that a transaction holds no more than was
 /// sent.
 #[derive(Debug, Clone)]
-pub struct Publish {
+pub(crate) struct Publish {
     pub mandatory: bool,
     exchange: Name,
     routing_key: Bytes,
@@ -29,7 +29,7 @@ pub struct Publish {
 }
 
 impl Publish {
-    pub fn held_bytes(&self) -> usize {
+    pub(crate) fn held_bytes(&self) -> usize {
         OVERHEAD_BYTES
             + self.exchange.len()
             + self.routing_key.len()
@@ -37,7 +37,7 @@ impl Publish {
             + self.body.len()
     }
 
-    pub fn into_message(mut self) -> Result<Message, Exception> {
+    pub(crate) fn into_message(mut self) -> Result<Message, Exception> {
         let wrong = |cause: &dyn std::fmt::Display| {
             Code::FRAME_ERROR.because(format!("cannot decode the properties: {cause}"))
         };
@@ -60,7 +60,7 @@ impl Publish {
 
 /// Collects the header and body frames of a publish until its content is complete.
 #[derive(Debug, Clone)]
-pub struct ContentAssembler {
+pub(crate) struct ContentAssembler {
     mandatory: bool,
     exchange: Name,
     /// The routing key, then the properties.
@@ -75,7 +75,7 @@ pub struct ContentAssembler {
 }
 
 impl ContentAssembler {
-    pub fn new(exchange: Name, routing_key: &[u8], mandatory: bool) -> Self {
+    pub(crate) fn new(exchange: Name, routing_key: &[u8], mandatory: bool) -> Self {
         let mut head = Vec::with_capacity(routing_key.len() + PROPERTIES_BYTES_USUAL);
         head.extend_from_slice(routing_key);
         Self {
@@ -89,12 +89,12 @@ impl ContentAssembler {
         }
     }
 
-    pub fn held_bytes(&self) -> usize {
+    pub(crate) fn held_bytes(&self) -> usize {
         self.head.len() + self.body.capacity()
     }
 
     /// Takes the channel's next frame. True if the message is whole.
-    pub fn add(&mut self, frame: Frame, body_bytes_max: u64) -> Result<bool, Exception> {
+    pub(crate) fn add(&mut self, frame: Frame, body_bytes_max: u64) -> Result<bool, Exception> {
         let size = match (self.body_bytes, frame.kind) {
             (None, Kind::Header) => self.add_header(frame.payload)?,
             (None, _) => return Err(expected_header("non content header frame")),
@@ -117,7 +117,7 @@ impl ContentAssembler {
         Ok(self.received == size)
     }
 
-    pub fn finish(self) -> Publish {
+    pub(crate) fn finish(self) -> Publish {
         let mut properties = Bytes::from(self.head);
         let routing_key = properties.split_to(self.key_bytes);
         Publish {

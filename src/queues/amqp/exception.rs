@@ -11,25 +11,25 @@ use crate::method::{Method, MethodError};
 
 /// A reply code and its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Code(u16, &'static str);
+pub(crate) struct Code(u16, &'static str);
 
 impl Code {
-    pub const CONNECTION_FORCED: Self = Self(320, "CONNECTION_FORCED");
-    pub const ACCESS_REFUSED: Self = Self(403, "ACCESS_REFUSED");
-    pub const NOT_FOUND: Self = Self(404, "NOT_FOUND");
-    pub const RESOURCE_LOCKED: Self = Self(405, "RESOURCE_LOCKED");
-    pub const PRECONDITION_FAILED: Self = Self(406, "PRECONDITION_FAILED");
-    pub const FRAME_ERROR: Self = Self(501, "FRAME_ERROR");
-    pub const SYNTAX_ERROR: Self = Self(502, "SYNTAX_ERROR");
-    pub const COMMAND_INVALID: Self = Self(503, "COMMAND_INVALID");
-    pub const CHANNEL_ERROR: Self = Self(504, "CHANNEL_ERROR");
-    pub const UNEXPECTED_FRAME: Self = Self(505, "UNEXPECTED_FRAME");
-    pub const RESOURCE_ERROR: Self = Self(506, "RESOURCE_ERROR");
-    pub const NOT_ALLOWED: Self = Self(530, "NOT_ALLOWED");
-    pub const NOT_IMPLEMENTED: Self = Self(540, "NOT_IMPLEMENTED");
+    pub(crate) const CONNECTION_FORCED: Self = Self(320, "CONNECTION_FORCED");
+    pub(crate) const ACCESS_REFUSED: Self = Self(403, "ACCESS_REFUSED");
+    pub(crate) const NOT_FOUND: Self = Self(404, "NOT_FOUND");
+    pub(crate) const RESOURCE_LOCKED: Self = Self(405, "RESOURCE_LOCKED");
+    pub(crate) const PRECONDITION_FAILED: Self = Self(406, "PRECONDITION_FAILED");
+    pub(crate) const FRAME_ERROR: Self = Self(501, "FRAME_ERROR");
+    pub(crate) const SYNTAX_ERROR: Self = Self(502, "SYNTAX_ERROR");
+    pub(crate) const COMMAND_INVALID: Self = Self(503, "COMMAND_INVALID");
+    pub(crate) const CHANNEL_ERROR: Self = Self(504, "CHANNEL_ERROR");
+    pub(crate) const UNEXPECTED_FRAME: Self = Self(505, "UNEXPECTED_FRAME");
+    pub(crate) const RESOURCE_ERROR: Self = Self(506, "RESOURCE_ERROR");
+    pub(crate) const NOT_ALLOWED: Self = Self(530, "NOT_ALLOWED");
+    pub(crate) const NOT_IMPLEMENTED: Self = Self(540, "NOT_IMPLEMENTED");
 
     /// An exception with this code that names no method.
-    pub fn because(self, text: impl Into<String>) -> Exception {
+    pub(crate) fn because(self, text: impl Into<String>) -> Exception {
         Exception {
             code: self,
             text: text.into(),
@@ -40,7 +40,7 @@ impl Code {
 
 /// Why a channel or a connection closes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Exception {
+pub(crate) struct Exception {
     pub code: Code,
     pub text: String,
     method: (u16, u16),
@@ -48,7 +48,7 @@ pub struct Exception {
 
 impl Exception {
     /// Names the class and number of the method that has failed, unless one is named.
-    pub fn in_method(self, id: (u16, u16)) -> Self {
+    pub(crate) fn in_method(self, id: (u16, u16)) -> Self {
         if self.method == (0, 0) {
             Self { method: id, ..self }
         } else {
@@ -57,11 +57,11 @@ impl Exception {
     }
 
     /// True if it closes only its channel.
-    pub fn is_soft(&self) -> bool {
+    pub(crate) fn is_soft(&self) -> bool {
         (400..500).contains(&self.code.0)
     }
 
-    pub fn channel_close(&self) -> Method {
+    pub(crate) fn channel_close(&self) -> Method {
         let (class_id, method_id) = self.method;
         Method::ChannelClose {
             reply_code: self.code.0,
@@ -71,7 +71,7 @@ impl Exception {
         }
     }
 
-    pub fn connection_close(&self) -> Method {
+    pub(crate) fn connection_close(&self) -> Method {
         let (class_id, method_id) = self.method;
         Method::ConnectionClose {
             reply_code: self.code.0,
@@ -92,17 +92,17 @@ impl Exception {
     }
 
     /// For a frame that may not come now, or not on its channel.
-    pub fn unexpected(frame: &Frame) -> Self {
+    pub(crate) fn unexpected(frame: &Frame) -> Self {
         Code::UNEXPECTED_FRAME.because(describe(frame))
     }
 
     /// For a frame of no known type, or too short for its type.
-    pub fn unknown(frame: &Frame) -> Self {
+    pub(crate) fn unknown(frame: &Frame) -> Self {
         Code::FRAME_ERROR.because(format!("{}: unknown_frame", describe(frame)))
     }
 
     /// For a frame that the splitter has refused.
-    pub fn broken(error: FrameError, frame_max: u32) -> Self {
+    pub(crate) fn broken(error: FrameError, frame_max: u32) -> Self {
         Code::FRAME_ERROR.because(match error {
             FrameError::TooLarge {
                 kind,
@@ -126,7 +126,7 @@ impl Exception {
     }
 
     /// For a method frame that can't be read.
-    pub fn undecodable(error: MethodError, frame: &Frame) -> Self {
+    pub(crate) fn undecodable(error: MethodError, frame: &Frame) -> Self {
         match error {
             MethodError::NoId => Self::unknown(frame),
             MethodError::Unknown(class, id) => Self::unimplemented().in_method((class, id)),
@@ -146,7 +146,7 @@ impl Exception {
     }
 
     /// For a method that no client may send on a channel.
-    pub fn unimplemented() -> Self {
+    pub(crate) fn unimplemented() -> Self {
         Code::COMMAND_INVALID.because("unimplemented method")
     }
 }
@@ -167,7 +167,7 @@ impl From<Error> for Exception {
 }
 
 /// A short string that must be text.
-pub fn utf8(text: &[u8]) -> Result<&str, Exception> {
+pub(crate) fn utf8(text: &[u8]) -> Result<&str, Exception> {
     std::str::from_utf8(text).map_err(|_| Code::FRAME_ERROR.because("Malformed UTF-8 in shortstr"))
 }
 

@@ -19,7 +19,7 @@ pub const PROTOCOL_HEADER: [u8; 8] = *b"AMQP\x00\x00\x09\x01";
 /// The bytes of a frame besides its payload.
 pub const OVERHEAD: usize = 8;
 /// The class `basic`, which alone has content.
-pub const BASIC_CLASS: u16 = 60;
+pub(crate) const BASIC_CLASS: u16 = 60;
 
 const HEAD_BYTES: usize = 7;
 const END: u8 = 0xCE;
@@ -41,7 +41,7 @@ pub enum Kind {
 
 impl Kind {
     /// The type with this number.
-    pub fn of(number: u8) -> Self {
+    pub(crate) fn of(number: u8) -> Self {
         match number {
             1 => Self::Method,
             2 => Self::Header,
@@ -52,7 +52,7 @@ impl Kind {
     }
 
     /// Its number on the wire.
-    pub fn number(self) -> u8 {
+    pub(crate) fn number(self) -> u8 {
         match self {
             Self::Method => 1,
             Self::Header => 2,
@@ -76,7 +76,7 @@ pub struct Frame {
 
 impl Frame {
     /// The class and number of its method, if it is a method frame.
-    pub fn method_id(&self) -> Option<(u16, u16)> {
+    pub(crate) fn method_id(&self) -> Option<(u16, u16)> {
         let [c0, c1, m0, m1] = *self
             .payload
             .first_chunk()
@@ -85,7 +85,7 @@ impl Frame {
     }
 
     /// True if AMQP has its type, and its payload has a size that this type can have.
-    pub fn is_known(&self) -> bool {
+    pub(crate) fn is_known(&self) -> bool {
         match self.kind {
             Kind::Method => self.payload.len() >= 4,
             Kind::Header => self.payload.len() >= 12,
@@ -147,7 +147,7 @@ impl Splitter {
     }
 
     /// The next `N` bytes, which stay in the splitter.
-    pub fn peek<const N: usize>(&self) -> Option<[u8; N]> {
+    pub(crate) fn peek<const N: usize>(&self) -> Option<[u8; N]> {
         if let Some(bytes) = self.current.first_chunk() {
             return Some(*bytes);
         }
@@ -156,7 +156,7 @@ impl Splitter {
     }
 
     /// Takes bytes that are no frame, such as the protocol header.
-    pub fn take(&mut self, length: usize) -> Option<Bytes> {
+    pub(crate) fn take(&mut self, length: usize) -> Option<Bytes> {
         if length > self.length {
             return None;
         }

@@ -24,7 +24,7 @@ const CAPABILITIES: [&str; 9] = [
 ];
 
 /// The limits that the server proposes. A client in the same process needs no heartbeats.
-pub const fn tune(is_in_process: bool) -> Method {
+pub(crate) const fn tune(is_in_process: bool) -> Method {
     let heartbeat = if is_in_process { 0 } else { HEARTBEAT_SECONDS };
     Method::ConnectionTune {
         channel_max: CHANNELS_MAX,
@@ -34,12 +34,12 @@ pub const fn tune(is_in_process: bool) -> Method {
 }
 
 /// True for the protocol headers of AMQP 0-9-1 and 0-9.
-pub fn is_supported(header: &[u8]) -> bool {
+pub(crate) fn is_supported(header: &[u8]) -> bool {
     header == PROTOCOL_HEADER || header == b"AMQP\x01\x01\x00\x09"
 }
 
 /// The server's first method.
-pub fn start(version: RabbitMqVersion) -> Method {
+pub(crate) fn start(version: RabbitMqVersion) -> Method {
     let capabilities = CAPABILITIES
         .into_iter()
         .map(|name| (name, Value::Bool(true)))
@@ -72,7 +72,7 @@ pub fn start(version: RabbitMqVersion) -> Method {
 }
 
 /// True if a client's properties announce this capability.
-pub fn has_capability(properties: &Table, name: &str) -> bool {
+pub(crate) fn has_capability(properties: &Table, name: &str) -> bool {
     matches!(properties.get("capabilities"), Some(Value::Table(all)) if all.get(name) == Some(&Value::Bool(true)))
 }
 
@@ -105,7 +105,7 @@ impl Rights {
 }
 
 /// The user who has logged in. A wrong user or password is `ACCESS_REFUSED`.
-pub fn log_in(
+pub(crate) fn log_in(
     mechanism: &[u8],
     response: Bytes,
     port: Option<&PortUsers>,
@@ -146,7 +146,7 @@ fn read_amqplain(response: Bytes) -> Option<(Bytes, Bytes)> {
 }
 
 /// Checks the limits that a client has chosen.
-pub fn check_tune(
+pub(crate) fn check_tune(
     channel_max: u16,
     frame_max: u32,
     version: RabbitMqVersion,
@@ -180,7 +180,7 @@ pub fn check_tune(
 
 /// Says why `check_tune` has refused a client, because libraries such as amqplib don't show the
 /// text of connection.close.
-pub fn warn_of_refused_tune(
+pub(crate) fn warn_of_refused_tune(
     properties: &Table,
     frame_max: u32,
     refusal: &Exception,

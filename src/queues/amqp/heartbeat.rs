@@ -9,7 +9,7 @@ const SILENT_SAMPLES_MAX: u8 = 4;
 
 /// The action that the connection must take after a sample of its traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum HeartbeatAction {
+pub(crate) enum HeartbeatAction {
     Nothing,
     /// Send a heartbeat frame.
     Beat,
@@ -30,7 +30,7 @@ pub struct Heartbeat {
 
 impl Heartbeat {
     /// `None` for 0 seconds, which switches heartbeats off.
-    pub fn new(now: Instant, seconds: u16) -> Option<Self> {
+    pub(crate) fn new(now: Instant, seconds: u16) -> Option<Self> {
         let interval = Duration::from_secs(seconds.into());
         let next_sample = now + interval / 2;
         (seconds > 0).then_some(Self {
@@ -44,7 +44,7 @@ impl Heartbeat {
 
     /// Takes the connection's byte totals, which exclude the server's own heartbeats. While the
     /// server does not read, silence does not count.
-    pub fn sample(
+    pub(crate) fn sample(
         &mut self,
         now: Instant,
         received: u64,

@@ -213,7 +213,7 @@ impl Method {
 
     /// The name of the method with this class and number, as RabbitMQ writes it:
     /// `queue.declare_ok`.
-    pub fn name_of(id: (u16, u16)) -> Option<&'static str> {
+    pub(crate) fn name_of(id: (u16, u16)) -> Option<&'static str> {
         Self::ALL
             .iter()
             .find(|row| (row.0, row.1) == id)

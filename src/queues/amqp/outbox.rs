@@ -16,7 +16,7 @@ const ACK_TAIL_BYTES: usize = 10;
 
 /// Where a frame ends, among all bytes that a connection has written.
 #[derive(Debug, Clone, Copy)]
-pub struct Position(u64);
+pub(crate) struct Position(u64);
 
 /// The encoded frames that a connection has not sent yet.
 #[derive(Debug, Clone)]
@@ -32,7 +32,7 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self {
             frame_max: FRAME_BYTES_MIN,
             bytes: Vec::new(),
@@ -43,22 +43,22 @@ impl Outbox {
         }
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.bytes.len()
     }
 
     /// The bytes that answer the client's own frames. The only way to limit them is to stop
     /// reading. Deliveries don't count, because the server limits those.
-    pub fn reply_bytes(&self) -> usize {
+    pub(crate) fn reply_bytes(&self) -> usize {
         self.bytes.len() - self.delivery_bytes
     }
 
     /// All bytes ever written, without heartbeats.
-    pub fn written(&self) -> u64 {
+    pub(crate) fn written(&self) -> u64 {
         self.taken + self.bytes.len() as u64 - self.heartbeat_bytes
     }
 
-    pub fn take(&mut self) -> Vec<u8> {
+    pub(crate) fn take(&mut self) -> Vec<u8> {
         if self.delivery_bytes > 0 {
             self.capacity_hint = self.bytes.len().min(CAPACITY_HINT_MAX);
         }
@@ -67,24 +67,24 @@ impl Outbox {
         std::mem::take(&mut self.bytes)
     }
 
-    pub fn protocol_header(&mut self) {
+    pub(crate) fn protocol_header(&mut self) {
         self.bytes.extend_from_slice(&frame::PROTOCOL_HEADER);
     }
 
     /// Writes a heartbeat, unless bytes wait anyway.
-    pub fn heartbeat(&mut self) {
+    pub(crate) fn heartbeat(&mut self) {
         if self.bytes.is_empty() {
             frame::write_heartbeat(&mut self.bytes);
             self.heartbeat_bytes += self.bytes.len() as u64;
         }
     }
 
-    pub fn method(&mut self, channel: u16, method: &Method) {
+    pub(crate) fn method(&mut self, channel: u16, method: &Method) {
         frame::write_method(&mut self.bytes, channel, method);
     }
 
     /// Writes basic.ack for one publish.
-    pub fn ack(&mut self, channel: u16, delivery_tag: u64) -> Position {
+    pub(crate) fn ack(&mut self, channel: u16, delivery_tag: u64) -> Position {
         self.method(
             channel,
             &Method::BasicAck {
@@ -97,7 +97,7 @@ impl Outbox {
 
     /// Extends the basic.ack at `position` to all publishes up to `delivery_tag`. False if that
     /// frame has been taken for sending.
-    pub fn extend_ack(&mut self, position: Position, delivery_tag: u64) -> bool {
+    pub(crate) fn extend_ack(&mut self, position: Position, delivery_tag: u64) -> bool {
         if position.0 <= self.taken {
             return false;
         }
@@ -110,7 +110,7 @@ impl Outbox {
 
     /// Writes basic.deliver. It makes no `Method`, which would copy the exchange's name for each
     /// message.
-    pub fn deliver(
+    pub(crate) fn deliver(
         &mut self,
         channel: u16,
         consumer_tag: &[u8],
@@ -132,7 +132,7 @@ impl Outbox {
         self.delivery_bytes += self.bytes.len() - start;
     }
 
-    pub fn get_ok(&mut self, channel: u16, delivery_tag: u64, delivery: &Delivery) {
+    pub(crate) fn get_ok(&mut self, channel: u16, delivery_tag: u64, delivery: &Delivery) {
         let method = Method::BasicGetOk {
             delivery_tag,
             redelivered: delivery.redelivered,
@@ -145,7 +145,7 @@ impl Outbox {
     }
 
     /// Writes basic.return for a message without a route.
-    pub fn unroutable(&mut self, channel: u16, message: Message) {
+    pub(crate) fn unroutable(&mut self, channel: u16, message: Message) {
         let method = Method::BasicReturn {
             reply_code: 312,
             reply_text: Bytes::from_static(b"NO_ROUTE"),
@@ -162,7 +162,7 @@ impl Outbox {
 }
 
 /// A number of messages, in the 32 bits that a method has for it.
-pub fn count(messages: u64) -> u32 {
+pub(crate) fn count(messages: u64) -> u32 {
     messages.try_into().unwrap_or(u32::MAX)
 }
 

@@ -12,7 +12,7 @@ use crate::outbox::Outbox;
 
 /// An ack, nack or reject that waits for tx.commit.
 #[derive(Debug, Clone, Copy)]
-pub struct HeldAck {
+pub(crate) struct HeldAck {
     pub tag: u64,
     pub id: DeliveryId,
     pub outcome: Outcome,
@@ -20,14 +20,14 @@ pub struct HeldAck {
 
 /// The publishes and acks that wait for tx.commit.
 #[derive(Debug, Clone, Default)]
-pub struct Transaction {
+pub(crate) struct Transaction {
     publishes: Vec<Publish>,
     bytes: usize,
     pub acks: Vec<HeldAck>,
 }
 
 impl Transaction {
-    pub fn check_size(&self) -> Result<(), Exception> {
+    pub(crate) fn check_size(&self) -> Result<(), Exception> {
         if self.publishes.len() + self.acks.len() <= TRANSACTION_STEPS_MAX {
             return Ok(());
         }
@@ -48,7 +48,7 @@ enum Mode {
 
 /// Passes a channel's publishes to the queues, and tracks their confirms or their transaction.
 #[derive(Debug, Clone)]
-pub struct Publisher {
+pub(crate) struct Publisher {
     session: SessionId,
     mode: Mode,
     confirms: Confirms,
@@ -57,7 +57,7 @@ pub struct Publisher {
 }
 
 impl Publisher {
-    pub fn new(session: SessionId) -> Self {
+    pub(crate) fn new(session: SessionId) -> Self {
         Self {
             session,
             mode: Mode::Plain,
@@ -67,7 +67,7 @@ impl Publisher {
     }
 
     /// The bytes of the open transaction.
-    pub fn held_bytes(&self) -> usize {
+    pub(crate) fn held_bytes(&self) -> usize {
         if let Mode::Transactional(transaction) = &self.mode {
             transaction.bytes
         } else {
@@ -76,16 +76,16 @@ impl Publisher {
     }
 
     /// True if no publish waits for the queues.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.confirms.is_empty()
     }
 
     /// True from `commit` until the queues have answered for each of its messages.
-    pub fn is_committing(&self) -> bool {
+    pub(crate) fn is_committing(&self) -> bool {
         matches!(self.mode, Mode::Transactional(_)) && !self.is_idle()
     }
 
-    pub fn select_confirms(&mut self) -> Result<(), Exception> {
+    pub(crate) fn select_confirms(&mut self) -> Result<(), Exception> {
         if let Mode::Transactional(_) = self.mode {
             return Err(Code::PRECONDITION_FAILED.because("cannot switch from tx to confirm mode"));
         }
@@ -93,7 +93,7 @@ impl Publisher {
         Ok(())
     }
 
-    pub fn select_transactions(&mut self) -> Result<(), Exception> {
+    pub(crate) fn select_transactions(&mut self) -> Result<(), Exception> {
         match self.mode {
             Mode::Confirming => {
                 return Err(
@@ -106,7 +106,7 @@ impl Publisher {
         Ok(())
     }
 
-    pub fn transaction(&mut self) -> Option<&mut Transaction> {
+    pub(crate) fn transaction(&mut self) -> Option<&mut Transaction> {
         if let Mode::Transactional(transaction) = &mut self.mode {
             Some(transaction)
         } else {
@@ -115,13 +115,13 @@ impl Publisher {
     }
 
     /// Ends the open transaction, and begins the next.
-    pub fn take_transaction(&mut self) -> Result<Transaction, Exception> {
+    pub(crate) fn take_transaction(&mut self) -> Result<Transaction, Exception> {
         let transaction = self.transaction().map(std::mem::take);
         transaction.ok_or_else(|| Code::PRECONDITION_FAILED.because("channel is not transactional"))
     }
 
     /// Routes a message, or checks it and holds it back if the channel is transactional.
-    pub fn publish(
+    pub(crate) fn publish(
         &mut self,
         publish: Publish,
         queues: &mut Queues,
@@ -139,7 +139,11 @@ impl Publisher {
 
     /// Applies the open transaction: all of it, or nothing if it is too large or one of its
     /// publishes is no longer allowed.
-    pub fn commit(&mut self, queues: &mut Queues, outbox: &mut Outbox) -> Result<(), Exception> {
+    pub(crate) fn commit(
+        &mut self,
+        queues: &mut Queues,
+        outbox: &mut Outbox,
+    ) -> Result<(), Exception> {
         let Transaction {
             publishes, acks, ..
         } = self.take_transaction()?;
@@ -181,7 +185,7 @@ impl Publisher {
 
     /// Takes an `Output::Confirm`. After the last one of a commit, returns how that commit has
     /// ended.
-    pub fn confirm(
+    pub(crate) fn confirm(
         &mut self,
         ticket: u64,
         accepted: bool,

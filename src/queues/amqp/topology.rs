@@ -9,14 +9,14 @@ use crate::outbox::count;
 
 /// A channel's calls on exchanges, queues and bindings.
 #[derive(Debug, Clone)]
-pub struct Topology {
+pub(crate) struct Topology {
     session: SessionId,
     /// The last declared queue, for which an empty queue name stands.
     last_declared: Option<Name>,
 }
 
 impl Topology {
-    pub fn new(session: SessionId) -> Self {
+    pub(crate) fn new(session: SessionId) -> Self {
         Self {
             session,
             last_declared: None,
@@ -24,7 +24,7 @@ impl Topology {
     }
 
     /// The queue that a method means.
-    pub fn queue<'a>(&'a self, name: &'a [u8]) -> Result<&'a str, Exception> {
+    pub(crate) fn queue<'a>(&'a self, name: &'a [u8]) -> Result<&'a str, Exception> {
         match utf8(name)? {
             "" => self
                 .last_declared
@@ -36,7 +36,7 @@ impl Topology {
 
     /// Starts a lookup if the method names a queue that may be a new Kafka topic, and returns true
     /// if so. The queues know the result by the next barrier.
-    pub fn finds_topic(&self, method: &Method, queues: &mut Queues) -> bool {
+    pub(crate) fn finds_topic(&self, method: &Method, queues: &mut Queues) -> bool {
         let (Method::QueueDeclare {
             queue,
             passive: true,
@@ -52,7 +52,7 @@ impl Topology {
 
     /// Returns the reply, unless the method has `nowait`. A method of another class is an
     /// exception.
-    pub fn handle(
+    pub(crate) fn handle(
         &mut self,
         method: Method,
         queues: &mut Queues,

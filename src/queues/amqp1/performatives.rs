@@ -11,7 +11,7 @@ use crate::types::{Fields, Value, code};
 
 /// The fields of a client's open frame.
 #[derive(Debug, Clone)]
-pub struct Open {
+pub(crate) struct Open {
     pub container_id: String,
     pub hostname: Option<String>,
     /// A map, or null.
@@ -21,7 +21,7 @@ pub struct Open {
 /// A client's request to attach a link. A dialect changes the termini and the properties to what is
 /// in effect, and accepts it with these.
 #[derive(Debug, Clone)]
-pub struct Attach {
+pub(crate) struct Attach {
     /// The channel of its session.
     pub channel: u16,
     pub handle: u32,
@@ -42,54 +42,54 @@ pub struct Attach {
 
 impl Attach {
     /// True if the receiver is to settle each message only after the sender has.
-    pub fn settles_second(&self) -> bool {
+    pub(crate) fn settles_second(&self) -> bool {
         !self.is_presettled && self.receiver_mode.as_integer() == Some(1)
     }
 }
 
 /// A source, a target or a transaction coordinator. The answer repeats its fields.
 #[derive(Debug, Clone)]
-pub struct Terminus(pub Fields);
+pub(crate) struct Terminus(pub Fields);
 
 impl Terminus {
-    pub fn of(value: Value) -> Result<Option<Self>, Error> {
+    pub(crate) fn of(value: Value) -> Result<Option<Self>, Error> {
         Ok(Fields::of(value)?.map(Self))
     }
 
-    pub fn is_coordinator(&self) -> bool {
+    pub(crate) fn is_coordinator(&self) -> bool {
         self.0.code == code::COORDINATOR
     }
 
-    pub fn address(&self) -> Result<Option<&str>, Error> {
+    pub(crate) fn address(&self) -> Result<Option<&str>, Error> {
         self.0.text(source::ADDRESS)
     }
 
-    pub fn set_address(&mut self, address: &str) {
+    pub(crate) fn set_address(&mut self, address: &str) {
         self.0.set(source::ADDRESS, Value::string(address));
     }
 
-    pub fn is_durable(&self) -> bool {
+    pub(crate) fn is_durable(&self) -> bool {
         self.0
             .get(source::DURABLE)
             .as_integer()
             .is_some_and(|durability| durability > 0)
     }
 
-    pub fn is_dynamic(&self) -> bool {
+    pub(crate) fn is_dynamic(&self) -> bool {
         matches!(self.0.get(source::DYNAMIC), Value::Bool(true))
     }
 
     /// True for a source whose messages stay where they are.
-    pub fn copies(&self) -> bool {
+    pub(crate) fn copies(&self) -> bool {
         self.0.get(source::DISTRIBUTION_MODE).as_str() == Some("copy")
     }
 
     /// A source's filters, as a map.
-    pub fn filters(&self) -> &Value {
+    pub(crate) fn filters(&self) -> &Value {
         self.0.get(source::FILTER)
     }
 
-    pub fn set_filters(&mut self, filters: Vec<(Value, Value)>) {
+    pub(crate) fn set_filters(&mut self, filters: Vec<(Value, Value)>) {
         self.0.set(
             source::FILTER,
             if filters.is_empty() {
@@ -101,11 +101,11 @@ impl Terminus {
     }
 
     /// What becomes of a source's message that is settled without an outcome.
-    pub fn default_outcome(&self) -> Result<Option<Outcome>, Error> {
+    pub(crate) fn default_outcome(&self) -> Result<Option<Outcome>, Error> {
         Ok(State::of(self.0.get(source::DEFAULT_OUTCOME).clone())?.outcome)
     }
 
-    pub fn has_capability(&self, name: &str) -> bool {
+    pub(crate) fn has_capability(&self, name: &str) -> bool {
         let index = match self.0.code {
             code::SOURCE => source::CAPABILITIES,
             code::TARGET => target::CAPABILITIES,
@@ -121,7 +121,7 @@ impl Terminus {
 
 /// How a client ends a delivery. A range of deliveries can need a clone for each.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Outcome {
+pub(crate) enum Outcome {
     Accepted,
     /// With the client's description of the error.
     Rejected(Option<String>),
@@ -136,13 +136,13 @@ pub enum Outcome {
 
 /// The state that a client gives a delivery.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct State {
+pub(crate) struct State {
     pub transaction: Option<Bytes>,
     pub outcome: Option<Outcome>,
 }
 
 impl State {
-    pub fn of(value: Value) -> Result<Self, Error> {
+    pub(crate) fn of(value: Value) -> Result<Self, Error> {
         let Some(mut fields) = Fields::of(value)? else {
             return Ok(Self::default());
         };
@@ -185,11 +185,11 @@ impl State {
 }
 
 /// The state for a client's message that was taken.
-pub fn accepted() -> Value {
+pub(crate) fn accepted() -> Value {
     Value::composite(code::ACCEPTED, Vec::new())
 }
 
 /// The state for a client's message that was refused.
-pub fn rejected(error: Option<&Error>) -> Value {
+pub(crate) fn rejected(error: Option<&Error>) -> Value {
     Value::composite(code::REJECTED, Vec::from_iter(error.map(Error::to_value)))
 }

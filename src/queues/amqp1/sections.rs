@@ -12,7 +12,7 @@ use crate::types::{Fields, Reader, Value, code};
 pub mod header {
     pub const DURABLE: usize = 0;
     pub const PRIORITY: usize = 1;
-    pub const TTL: usize = 2;
+    pub(crate) const TTL: usize = 2;
     pub const FIRST_ACQUIRER: usize = 3;
     pub const DELIVERY_COUNT: usize = 4;
 }
@@ -21,18 +21,18 @@ pub mod header {
 #[expect(missing_docs, reason = "the fields of the specification")]
 pub mod property {
     pub const MESSAGE_ID: usize = 0;
-    pub const USER_ID: usize = 1;
+    pub(crate) const USER_ID: usize = 1;
     pub const TO: usize = 2;
-    pub const SUBJECT: usize = 3;
-    pub const REPLY_TO: usize = 4;
-    pub const CORRELATION_ID: usize = 5;
-    pub const CONTENT_TYPE: usize = 6;
-    pub const CONTENT_ENCODING: usize = 7;
-    pub const ABSOLUTE_EXPIRY_TIME: usize = 8;
-    pub const CREATION_TIME: usize = 9;
+    pub(crate) const SUBJECT: usize = 3;
+    pub(crate) const REPLY_TO: usize = 4;
+    pub(crate) const CORRELATION_ID: usize = 5;
+    pub(crate) const CONTENT_TYPE: usize = 6;
+    pub(crate) const CONTENT_ENCODING: usize = 7;
+    pub(crate) const ABSOLUTE_EXPIRY_TIME: usize = 8;
+    pub(crate) const CREATION_TIME: usize = 9;
     pub const GROUP_ID: usize = 10;
     pub const GROUP_SEQUENCE: usize = 11;
-    pub const REPLY_TO_GROUP_ID: usize = 12;
+    pub(crate) const REPLY_TO_GROUP_ID: usize = 12;
 }
 
 /// One section of a body.

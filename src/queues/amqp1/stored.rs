@@ -22,7 +22,7 @@ const VERSION: u8 = 1;
 
 /// Adds the header. The pieces at `cuts`, which are in order, become the body. Without any, the
 /// body stays as it is.
-pub fn keep(message: &mut Message, payload: &Bytes, cuts: &[Range<usize>]) {
+pub(crate) fn keep(message: &mut Message, payload: &Bytes, cuts: &[Range<usize>]) {
     let cut_bytes: usize = cuts.iter().map(Range::len).sum();
     let mut kept = Vec::with_capacity(5 + 8 * cuts.len() + payload.len() - cut_bytes);
     kept.put_u8(VERSION);
@@ -58,7 +58,7 @@ pub fn keep(message: &mut Message, payload: &Bytes, cuts: &[Range<usize>]) {
 
 /// The message as its client has sent it. `None` if it has no such header, or one that does not fit
 /// its body.
-pub fn restore(message: &Message) -> Option<Sections> {
+pub(crate) fn restore(message: &Message) -> Option<Sections> {
     let Value::Binary(kept) = message.properties.headers.as_ref()?.get(SECTIONS)? else {
         return None;
     };

@@ -104,7 +104,7 @@ impl User {
     }
 
     /// True if this is the user's password.
-    pub fn has_password(&self, password: &[u8]) -> bool {
+    pub(crate) fn has_password(&self, password: &[u8]) -> bool {
         let Some(salt) = self.password_hash.get(..SALT_BYTES) else {
             return false;
         };

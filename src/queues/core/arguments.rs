@@ -46,7 +46,7 @@ impl QueueType {
     }
 
     /// The type that these arguments ask for.
-    pub fn of(queue: Resource, arguments: &Table) -> Result<Self, Error> {
+    pub(crate) fn of(queue: Resource, arguments: &Table) -> Result<Self, Error> {
         match arguments.get("x-queue-type") {
             None => Ok(Self::Classic),
             Some(value @ Value::Text(_)) => match value.as_str() {

@@ -74,7 +74,7 @@ impl Row {
         }
     }
 
-    pub fn find(place: Place, name: &str) -> Option<&'static Self> {
+    pub(crate) fn find(place: Place, name: &str) -> Option<&'static Self> {
         SETTINGS
             .iter()
             .find(|row| row.place == place && row.names.split(' ').any(|listed| listed == name))

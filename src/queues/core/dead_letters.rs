@@ -57,11 +57,11 @@ pub(crate) struct Letter {
 }
 
 impl DeadLetters {
-    pub fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         self.entries.len() as u64
     }
 
-    pub fn push(&mut self, entry: Entry, reason: DeathReason, now: Instant) {
+    pub(crate) fn push(&mut self, entry: Entry, reason: DeathReason, now: Instant) {
         // Match the stored entry, which omits an expiry because that follows from the deadline.
         let death =
             matches!(reason, DeathReason::Rejected | DeathReason::DeliveryLimit).then_some(reason);
@@ -75,7 +75,7 @@ impl DeadLetters {
     }
 
     /// Takes the next letter for the window.
-    pub fn pop_backlog(&mut self) -> Option<Letter> {
+    pub(crate) fn pop_backlog(&mut self) -> Option<Letter> {
         let BacklogLetter {
             message,
             reason,
@@ -95,7 +95,7 @@ impl DeadLetters {
     }
 
     /// Forgets a letter that has left the window.
-    pub fn remove(&mut self, entry: &Entry) {
+    pub(crate) fn remove(&mut self, entry: &Entry) {
         self.entries.remove(entry.message.0);
         self.bytes -= u64::from(entry.body_bytes);
     }

@@ -26,7 +26,7 @@ pub struct Death<'a> {
 
 impl DeathReason {
     /// The reason, as the headers name it.
-    pub fn as_str(self) -> &'static str {
+    pub(crate) fn as_str(self) -> &'static str {
         ["rejected", "expired", "maxlen", "delivery_limit"][self as usize]
     }
 }
@@ -114,7 +114,7 @@ pub fn dead_letter(version: RabbitMqVersion, message: &Message, death: Death) ->
 }
 
 /// True if a dead letter has died in this queue, and no consumer has rejected it then or since.
-pub fn is_cycle(dead_letter: &Message, queue: &str) -> bool {
+pub(crate) fn is_cycle(dead_letter: &Message, queue: &str) -> bool {
     unrejected_deaths(dead_letter).any(|death| has(death, "queue", queue))
 }
 

@@ -46,7 +46,7 @@ pub(crate) struct Entry {
 
 impl Entry {
     /// How often a client may have seen it.
-    pub fn deliveries(&self) -> u32 {
+    pub(crate) fn deliveries(&self) -> u32 {
         self.requeue_count.max(self.is_redelivered.into())
     }
 }

@@ -59,40 +59,40 @@ impl<V> Default for IdMap<V> {
 }
 
 impl<V: Keyed> IdMap<V> {
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.len
     }
 
-    pub fn heap_bytes(&self) -> usize {
+    pub(crate) fn heap_bytes(&self) -> usize {
         let bytes =
             |chunk: &Chunk<V>| chunk.values.capacity() * size_of::<V>() + chunk.packed.len();
         self.chunks.capacity() * size_of::<Chunk<V>>()
             + self.chunks.iter().map(bytes).sum::<usize>()
     }
 
-    pub fn first(&self) -> Option<&V> {
+    pub(crate) fn first(&self) -> Option<&V> {
         self.chunks.front()?.values.front()
     }
 
-    pub fn get(&self, key: u64) -> Option<V> {
+    pub(crate) fn get(&self, key: u64) -> Option<V> {
         self.iter_from(key)
             .next()
             .filter(|value| value.key() == key)
     }
 
     /// Faster than `get`, but misses a value whose chunk is packed.
-    pub fn get_unpacked(&self, key: u64) -> Option<&V> {
+    pub(crate) fn get_unpacked(&self, key: u64) -> Option<&V> {
         let values = &self.chunks.get(self.chunk_of(key))?.values;
         values.get(position(values, key).ok()?)
     }
 
-    pub fn get_mut(&mut self, key: u64) -> Option<&mut V> {
+    pub(crate) fn get_mut(&mut self, key: u64) -> Option<&mut V> {
         let values = self.open(self.chunk_of(key))?;
         values.get_mut(position(values, key).ok()?)
     }
 
     /// Adds a value, or replaces the one with its key.
-    pub fn insert(&mut self, value: V) {
+    pub(crate) fn insert(&mut self, value: V) {
         let key = value.key();
         let index = self.chunk_of(key);
         let is_last = index + 1 >= self.chunks.len();
@@ -131,7 +131,7 @@ impl<V: Keyed> IdMap<V> {
         self.len += 1;
     }
 
-    pub fn remove(&mut self, key: u64) -> Option<V> {
+    pub(crate) fn remove(&mut self, key: u64) -> Option<V> {
         let index = self.chunk_of(key);
         let is_last = index + 1 == self.chunks.len();
         let is_sole = self.chunks.len() == 1;
@@ -148,16 +148,16 @@ impl<V: Keyed> IdMap<V> {
         value
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = V> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = V> {
         self.iter_from(0)
     }
 
-    pub fn iter_mut(&mut self) -> impl Iterator<Item = &mut V> {
+    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut V> {
         self.chunks.iter_mut().flat_map(Chunk::unpack)
     }
 
     /// The values from this key on.
-    pub fn iter_from(&self, key: u64) -> impl Iterator<Item = V> {
+    pub(crate) fn iter_from(&self, key: u64) -> impl Iterator<Item = V> {
         let mut chunks = self.chunks.range(self.chunk_of(key)..);
         let mut values = Cow::<VecDeque<V>>::default();
         let mut at = 0;
@@ -172,7 +172,7 @@ impl<V: Keyed> IdMap<V> {
     }
 
     /// Empties the map. Each chunk is freed when it was passed.
-    pub fn drain(&mut self) -> impl Iterator<Item = V> + use<V> {
+    pub(crate) fn drain(&mut self) -> impl Iterator<Item = V> + use<V> {
         let mut all = std::mem::take(self);
         std::iter::from_fn(move || all.remove(all.first()?.key()))
     }

@@ -53,7 +53,7 @@ pub(crate) struct LeavingEntry {
 }
 
 impl LeavingEntry {
-    pub fn new(entry: Entry, reason: Option<DeathReason>) -> Self {
+    pub(crate) fn new(entry: Entry, reason: Option<DeathReason>) -> Self {
         Self {
             entry,
             reason,
@@ -121,7 +121,7 @@ impl Selection {
         }
     }
 
-    pub fn sweep_at(&self, skew: Skew) -> Instant {
+    pub(crate) fn sweep_at(&self, skew: Skew) -> Instant {
         skew.instant(self.next_expiry).max(self.rests_until)
     }
 }
@@ -206,7 +206,7 @@ pub(crate) struct Queue {
 
 impl Queue {
     /// An empty queue without a policy.
-    pub fn new(
+    pub(crate) fn new(
         now: Instant,
         id: QueueId,
         vhost: Name,
@@ -252,7 +252,7 @@ impl Queue {
         }
     }
 
-    pub fn resource(&self) -> Resource<'_> {
+    pub(crate) fn resource(&self) -> Resource<'_> {
         Resource {
             what: "queue",
             name: &self.name,
@@ -260,11 +260,11 @@ impl Queue {
         }
     }
 
-    pub fn is_quorum(&self) -> bool {
+    pub(crate) fn is_quorum(&self) -> bool {
         self.settings.kind == QueueType::Quorum
     }
 
-    pub fn topic(&self) -> Option<&Name> {
+    pub(crate) fn topic(&self) -> Option<&Name> {
         if let Role::Stream { topic, .. } = &self.role {
             Some(topic)
         } else {
@@ -273,7 +273,7 @@ impl Queue {
     }
 
     /// False for a stream that is only a topic.
-    pub fn is_declared(&self) -> bool {
+    pub(crate) fn is_declared(&self) -> bool {
         !matches!(
             self.role,
             Role::Stream {
@@ -283,17 +283,17 @@ impl Queue {
         )
     }
 
-    pub fn is_delay(&self) -> bool {
+    pub(crate) fn is_delay(&self) -> bool {
         matches!(self.role, Role::Delay(_))
     }
 
     /// True if the journal gets such a message of this queue.
-    pub fn stores(&self, is_persistent: bool) -> bool {
+    pub(crate) fn stores(&self, is_persistent: bool) -> bool {
         self.spec.durable && (is_persistent || self.is_quorum() || self.is_delay())
     }
 
     /// The priority level at which this queue keeps a message with this priority.
-    pub fn level(&self, priority: Option<u8>, version: RabbitMqVersion) -> u8 {
+    pub(crate) fn level(&self, priority: Option<u8>, version: RabbitMqVersion) -> u8 {
         let priority = priority.unwrap_or(0);
         if self.is_quorum() {
             (priority > 4 && version.has_quorum_priorities()).into()
@@ -303,7 +303,7 @@ impl Queue {
     }
 
     /// Removes the default delivery limit from its settings, if this version has none.
-    pub fn follow_version(&mut self, version: RabbitMqVersion) {
+    pub(crate) fn follow_version(&mut self, version: RabbitMqVersion) {
         if !self.sets_delivery_limit && !version.has_default_delivery_limit() {
             self.settings.delivery_limit = None;
         }
@@ -312,7 +312,7 @@ impl Queue {
     /// The most redeliveries of a held entry. One that has passed the default limit under RabbitMQ
     /// 3's rules stays without a limit, or its first return after a change of version would drop
     /// it.
-    pub fn delivery_limit(&self, entry: &Entry) -> Option<u64> {
+    pub(crate) fn delivery_limit(&self, entry: &Entry) -> Option<u64> {
         self.settings
             .delivery_limit
             .filter(|limit| self.sets_delivery_limit || u64::from(entry.requeue_count) <= *limit)
@@ -320,7 +320,7 @@ impl Queue {
 
     /// The messages and bytes that count towards the length limits: the ready ones, and the dead
     /// letters that it holds.
-    pub fn length(&self) -> Length {
+    pub(crate) fn length(&self) -> Length {
         Length {
             messages: self.ready.len() + self.dead.count(),
             bytes: self.ready.bytes() + self.dead.bytes,
@@ -328,7 +328,7 @@ impl Queue {
     }
 
     /// True if the queue, with so many more messages, is beyond a length limit.
-    pub fn exceeds_limit(&self, messages: u64, bytes: u64) -> bool {
+    pub(crate) fn exceeds_limit(&self, messages: u64, bytes: u64) -> bool {
         self.settings
             .max_length
             .is_some_and(|most| self.length().messages + messages > most)
@@ -339,12 +339,12 @@ impl Queue {
     }
 
     /// True if it is too full for a publish with such a body.
-    pub fn refuses(&self, body_bytes: usize) -> bool {
+    pub(crate) fn refuses(&self, body_bytes: usize) -> bool {
         self.settings.overflow != Overflow::DropHead && self.exceeds_limit(1, body_bytes as u64)
     }
 
     /// True if a dead letter that enters it can become one again without a consumer.
-    pub fn makes_dead_letters(&self) -> bool {
+    pub(crate) fn makes_dead_letters(&self) -> bool {
         let QueueSettings {
             dead_letter_exchange,
             message_ttl,
@@ -357,7 +357,7 @@ impl Queue {
     }
 
     /// Adds a new or a loaded entry.
-    pub fn add(&mut self, entry: Entry) {
+    pub(crate) fn add(&mut self, entry: Entry) {
         if entry.death.is_some() {
             return self
                 .leaving
@@ -373,7 +373,7 @@ impl Queue {
 
     /// Takes the next entry whose deadline has passed: a delayed message, or the head if it has
     /// expired.
-    pub fn pop_overdue(&mut self, date: Instant) -> Option<Entry> {
+    pub(crate) fn pop_overdue(&mut self, date: Instant) -> Option<Entry> {
         let (_, level, message) = self.next_deadline().filter(|(at, ..)| *at <= date)?;
         if let Role::Delay(due) = &mut self.role {
             due.pop_first();
@@ -382,7 +382,7 @@ impl Queue {
     }
 
     /// When `pop_overdue` next gives an entry, a sweep is due, or the queue expires.
-    pub fn deadline(&self, skew: Skew) -> Instant {
+    pub(crate) fn deadline(&self, skew: Skew) -> Instant {
         self.next_deadline()
             .map_or(NEVER, |(at, ..)| skew.instant(at))
             .min(self.selection.sweep_at(skew))
@@ -390,7 +390,7 @@ impl Queue {
     }
 
     /// When it is deleted for `x-expires`, if nobody uses it.
-    pub fn expires_at(&self) -> Instant {
+    pub(crate) fn expires_at(&self) -> Instant {
         self.settings
             .expires
             .filter(|_| self.consumers.is_empty())
@@ -408,13 +408,13 @@ impl Queue {
     }
 
     /// Moves a ready entry to the held ones.
-    pub fn hold(&mut self, entry: Entry) {
+    pub(crate) fn hold(&mut self, entry: Entry) {
         self.ready.remove(entry.level, entry.message);
         self.held_bytes += u64::from(entry.body_bytes);
         self.held.insert(entry);
     }
 
-    pub fn take_ready(&mut self, message: MessageId) -> Option<Entry> {
+    pub(crate) fn take_ready(&mut self, message: MessageId) -> Option<Entry> {
         let level = self
             .ready
             .levels()
@@ -427,7 +427,7 @@ impl Queue {
         Some(entry)
     }
 
-    pub fn take_held(&mut self, message: MessageId) -> Option<Entry> {
+    pub(crate) fn take_held(&mut self, message: MessageId) -> Option<Entry> {
         let entry = self.held.remove(message.0)?;
         self.held_bytes -= u64::from(entry.body_bytes);
         Some(entry)
@@ -435,7 +435,7 @@ impl Queue {
 
     /// Puts a consumer behind the other consumers of its priority, but before any that own more
     /// message groups, so that new groups spread evenly.
-    pub fn add_turn(&mut self, priority: i64, consumer: ConsumerId) {
+    pub(crate) fn add_turn(&mut self, priority: i64, consumer: ConsumerId) {
         let turns = self.turns.entry(priority).or_default();
         let groups = &self.selection.groups;
         let own = groups.count(consumer);
@@ -448,7 +448,7 @@ impl Queue {
     }
 
     /// False while another one is the single active or the exclusive consumer.
-    pub fn is_active(&self, consumer: ConsumerId) -> bool {
+    pub(crate) fn is_active(&self, consumer: ConsumerId) -> bool {
         match self.selection.exclusive {
             Some(exclusive) => exclusive == consumer,
             None => !self.settings.single_active || self.consumers.first() == Some(&consumer),

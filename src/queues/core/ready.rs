@@ -47,24 +47,24 @@ pub(crate) struct Cursor {
 }
 
 impl Ready {
-    pub fn new(shares_turns: bool) -> Self {
+    pub(crate) fn new(shares_turns: bool) -> Self {
         Self {
             high_turns: shares_turns.then_some(0),
             ..Self::default()
         }
     }
 
-    pub fn len(&self) -> u64 {
+    pub(crate) fn len(&self) -> u64 {
         self.len
     }
 
     /// The total size of the bodies.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.bytes
     }
 
     /// Adds an entry at the position of its id.
-    pub fn insert(&mut self, entry: Entry) {
+    pub(crate) fn insert(&mut self, entry: Entry) {
         self.len += 1;
         self.bytes += u64::from(entry.body_bytes);
         self.levels.entry(entry.level).or_default().insert(entry);
@@ -72,7 +72,7 @@ impl Ready {
 
     /// Moves an entry to the back of the lowest level. `newest` is above the ids of all entries,
     /// and below those to come.
-    pub fn move_to_back(&mut self, entry: &Entry, newest: MessageId) {
+    pub(crate) fn move_to_back(&mut self, entry: &Entry, newest: MessageId) {
         if let Some(entry) = self
             .levels
             .get_mut(&entry.level)
@@ -88,7 +88,7 @@ impl Ready {
     }
 
     /// Gives the entries at the back the positions of their ids again.
-    pub fn restore_order(&mut self) {
+    pub(crate) fn restore_order(&mut self) {
         self.places.clear();
         self.back
             .drain()
@@ -96,7 +96,7 @@ impl Ready {
     }
 
     /// The next entry to deliver, among the levels' heads that `may_take` accepts.
-    pub fn first(&self, may_take: impl Fn(&Entry) -> bool) -> Option<Entry> {
+    pub(crate) fn first(&self, may_take: impl Fn(&Entry) -> bool) -> Option<Entry> {
         let heads = self
             .levels
             .iter()
@@ -109,7 +109,7 @@ impl Ready {
         next_turn(self.high_turns, heads.filter(|entry| may_take(entry)))
     }
 
-    pub fn remove(&mut self, level: u8, message: MessageId) -> Option<Entry> {
+    pub(crate) fn remove(&mut self, level: u8, message: MessageId) -> Option<Entry> {
         let entry = self.levels.get_mut(&level)?.remove(message.0).or_else(|| {
             let entry = self.back.remove(message.0)?;
             self.places.remove(
@@ -126,7 +126,7 @@ impl Ready {
     }
 
     /// All entries, in the order of delivery.
-    pub fn iter(&self) -> impl Iterator<Item = Entry> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Entry> {
         let mut levels: Vec<_> = self
             .levels
             .keys()
@@ -144,7 +144,7 @@ impl Ready {
     }
 
     /// A cursor before the first entry.
-    pub fn cursor(&self) -> Cursor {
+    pub(crate) fn cursor(&self) -> Cursor {
         Cursor {
             from: SortedMap::new(),
             high_turns: self.high_turns,
@@ -153,7 +153,11 @@ impl Ready {
 
     /// Moves a cursor past the next entry, chosen as by `first`. An entry that has gone to the back
     /// comes at the position of its id.
-    pub fn advance(&self, cursor: &mut Cursor, may_take: impl Fn(&Entry) -> bool) -> Option<Entry> {
+    pub(crate) fn advance(
+        &self,
+        cursor: &mut Cursor,
+        may_take: impl Fn(&Entry) -> bool,
+    ) -> Option<Entry> {
         let heads = self.levels.iter().filter_map(|(level, entries)| {
             let from = cursor.from.get(level).copied().unwrap_or(0);
             let back = self.back.iter_from(from).next().filter(|_| *level == 0);
@@ -187,17 +191,17 @@ impl Ready {
     }
 
     /// All entries, in several maps.
-    pub fn levels(&self) -> impl Iterator<Item = &IdMap<Entry>> {
+    pub(crate) fn levels(&self) -> impl Iterator<Item = &IdMap<Entry>> {
         self.levels.values().chain([&self.back])
     }
 
     /// The entries of each level, lowest level first. Call `restore_order` first.
-    pub fn by_level(&self) -> impl DoubleEndedIterator<Item = (u8, &IdMap<Entry>)> {
+    pub(crate) fn by_level(&self) -> impl DoubleEndedIterator<Item = (u8, &IdMap<Entry>)> {
         self.levels.iter().map(|(level, entries)| (*level, entries))
     }
 
     /// Removes all entries.
-    pub fn drain(&mut self) -> impl Iterator<Item = Entry> + use<> {
+    pub(crate) fn drain(&mut self) -> impl Iterator<Item = Entry> + use<> {
         self.restore_order();
         let all = std::mem::replace(self, Self::new(self.high_turns.is_some()));
         all.levels

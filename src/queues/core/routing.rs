@@ -83,7 +83,7 @@ impl Bindings {
     }
 
     /// Refuses a binding that this kind of exchange can't have.
-    pub fn check(&self, binding: &Binding) -> Result<(), Error> {
+    pub(crate) fn check(&self, binding: &Binding) -> Result<(), Error> {
         let text = match binding.arguments.get("x-match") {
             _ if self.kind != ExchangeKind::Headers => return Ok(()),
             None => return Ok(()),
@@ -127,7 +127,7 @@ impl Bindings {
     }
 
     /// Removes a binding. False if it was not there.
-    pub fn remove(&mut self, binding: &Binding) -> bool {
+    pub(crate) fn remove(&mut self, binding: &Binding) -> bool {
         let Some(same_key) = self.by_key.get_mut(&binding.key) else {
             return false;
         };
@@ -141,12 +141,12 @@ impl Bindings {
     }
 
     /// True if there is no binding.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.by_key.is_empty()
     }
 
     /// All bindings, by key. Their arguments are sorted.
-    pub fn iter(&self) -> impl Iterator<Item = &Binding> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Binding> {
         self.by_key.values().flatten()
     }
 

@@ -42,26 +42,26 @@ pub(crate) struct Search {
 }
 
 impl Search {
-    pub fn new(selector: Option<Arc<Selector>>) -> Self {
+    pub(crate) fn new(selector: Option<Arc<Selector>>) -> Self {
         Self {
             selector,
             ..Self::default()
         }
     }
 
-    pub fn from(&self, level: u8) -> u64 {
+    pub(crate) fn from(&self, level: u8) -> u64 {
         self.from.get(&level).copied().unwrap_or(0)
     }
 
     /// The first id of this level that is to be looked at again.
-    pub fn first_again(&self, level: u8) -> Option<u64> {
+    pub(crate) fn first_again(&self, level: u8) -> Option<u64> {
         self.again
             .iter()
             .find(|(entry_level, _)| *entry_level == level)
             .map(|(_, id)| *id)
     }
 
-    pub fn pass(&mut self, level: u8, id: u64) {
+    pub(crate) fn pass(&mut self, level: u8, id: u64) {
         if !self.again.remove(&(level, id)) {
             self.from.insert(level, id + 1);
         }
@@ -69,7 +69,7 @@ impl Search {
 
     /// Passes over an entry that the selector refuses. `delivered_at`: the last delivery to any
     /// consumer.
-    pub fn pass_refused(&mut self, entry: &Entry, now: Instant, delivered_at: Instant) {
+    pub(crate) fn pass_refused(&mut self, entry: &Entry, now: Instant, delivered_at: Instant) {
         self.pass(entry.level, entry.message.0);
         self.refused = self.refused.saturating_add(1);
         if self.refused >= LONG_SEARCH
@@ -81,7 +81,7 @@ impl Search {
     }
 
     /// Passes over an entry whose group is another consumer's.
-    pub fn pass_foreign(&mut self, entry: &Entry) {
+    pub(crate) fn pass_foreign(&mut self, entry: &Entry) {
         self.first_foreign = Some(
             self.first_foreign
                 .map_or(entry.message.0, |first| first.min(entry.message.0)),
@@ -90,7 +90,7 @@ impl Search {
     }
 
     /// Notes that an entry was requeued.
-    pub fn returned(&mut self, entry: &Entry) {
+    pub(crate) fn returned(&mut self, entry: &Entry) {
         if entry.message.0 < self.from(entry.level) {
             self.again.insert((entry.level, entry.message.0));
         }
@@ -100,7 +100,7 @@ impl Search {
     }
 
     /// Notes that a group has lost its owner. None of the group's entries is below `first`.
-    pub fn group_freed(&mut self, first: u64) {
+    pub(crate) fn group_freed(&mut self, first: u64) {
         if let Some(foreign) = self.first_foreign {
             self.first_foreign = (foreign < first).then_some(foreign);
             self.go_back(foreign.max(first));
@@ -143,7 +143,7 @@ pub(crate) struct GroupAssignment {
 
 impl Groups {
     /// False if another consumer owns the entry's group. The entry then counts as passed over.
-    pub fn allow(&mut self, consumer: ConsumerId, entry: &Entry) -> bool {
+    pub(crate) fn allow(&mut self, consumer: ConsumerId, entry: &Entry) -> bool {
         let Some(group) = self
             .all
             .get_mut(&(entry.group >> 1))
@@ -157,7 +157,12 @@ impl Groups {
 
     /// Records that a consumer takes an entry that `allow` has permitted. `takes_all` is true if no
     /// earlier entry of the group can still be ready.
-    pub fn take(&mut self, owner: ConsumerId, entry: &Entry, takes_all: bool) -> GroupAssignment {
+    pub(crate) fn take(
+        &mut self,
+        owner: ConsumerId,
+        entry: &Entry,
+        takes_all: bool,
+    ) -> GroupAssignment {
         let key = entry.group >> 1;
         let id = entry.message;
         if key == 0 {
@@ -198,7 +203,7 @@ impl Groups {
     }
 
     /// Frees the groups of a consumer, or with `None` all. False if there were none.
-    pub fn free(&mut self, owner: Option<ConsumerId>) -> bool {
+    pub(crate) fn free(&mut self, owner: Option<ConsumerId>) -> bool {
         let before = self.all.len();
         if owner.is_none_or(|owner| self.counts.contains_key(&owner)) {
             self.retain(&|group| owner.is_some_and(|owner| group.owner != owner));
@@ -207,7 +212,7 @@ impl Groups {
     }
 
     /// The number of groups that a consumer owns.
-    pub fn count(&self, owner: ConsumerId) -> usize {
+    pub(crate) fn count(&self, owner: ConsumerId) -> usize {
         self.counts.get(&owner).copied().unwrap_or(0)
     }
 

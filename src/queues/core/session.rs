@@ -74,7 +74,7 @@ pub(crate) struct Consumer {
 }
 
 impl Consumer {
-    pub fn new(
+    pub(crate) fn new(
         session: SessionId,
         client: Arc<Client>,
         queue: QueueId,
@@ -100,22 +100,22 @@ impl Consumer {
     }
 
     /// True if it was sent a message since the last reset.
-    pub fn has_got_messages(&self) -> bool {
+    pub(crate) fn has_got_messages(&self) -> bool {
         self.served_at > self.served_before_reset
     }
 
     /// True if it was sent a message that it need not acknowledge.
-    pub fn has_auto_acked(&self) -> bool {
+    pub(crate) fn has_auto_acked(&self) -> bool {
         self.spec.no_ack && self.has_got_messages()
     }
 
     /// True if its deliveries name their messages' ids.
-    pub fn wants_ids(&self) -> bool {
+    pub(crate) fn wants_ids(&self) -> bool {
         self.spec.tag.starts_with(PAGE_TAG.as_bytes())
     }
 
     /// True if its own prefetch allows no more.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         let spare = u32::from(mutated(Mutation::PrefetchOffByOne));
         self.kind == ConsumerKind::Plain
             && self.spec.prefetch > 0
@@ -164,7 +164,7 @@ pub(crate) struct OutgoingDelivery {
 
 impl OutgoingDelivery {
     /// A subscriber learns how often the message was delivered, in any type of queue.
-    pub fn for_subscriber(self, entry: &Entry) -> Self {
+    pub(crate) fn for_subscriber(self, entry: &Entry) -> Self {
         Self {
             header: entry
                 .is_redelivered
@@ -267,7 +267,7 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub fn new(serial: u64, connection: &Connection) -> Self {
+    pub(crate) fn new(serial: u64, connection: &Connection) -> Self {
         Self {
             serial,
             client: connection.client.clone(),
@@ -307,7 +307,7 @@ impl Session {
 
     /// If the next output is a barrier whose other waits have ended, makes it wait for the records
     /// that these have led to.
-    pub fn advance_barrier(&mut self) {
+    pub(crate) fn advance_barrier(&mut self) {
         let Some(PendingOutput::Barrier {
             mark,
             requests,
@@ -331,7 +331,7 @@ impl Session {
     }
 
     /// Its held deliveries that have not left, oldest first.
-    pub fn unsent(&self) -> impl Iterator<Item = DeliveryId> {
+    pub(crate) fn unsent(&self) -> impl Iterator<Item = DeliveryId> {
         self.outputs.iter().filter_map(|pending| {
             if let PendingOutput::Delivery(it) = pending {
                 it.id
@@ -342,12 +342,12 @@ impl Session {
     }
 
     /// True if dispatch is as far ahead of the outputs that have left as it may be.
-    pub fn is_far_ahead(&self) -> bool {
+    pub(crate) fn is_far_ahead(&self) -> bool {
         self.outputs.len() >= RUN_AHEAD_OUTPUTS || self.output_bytes >= RUN_AHEAD_BYTES
     }
 
     /// True if its shared prefetch or its credit allows no more.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         let spare = i64::from(mutated(Mutation::PrefetchOffByOne) && self.link.is_none());
         self.is_silent
             || self.prefetch > 0 && self.limited >= self.prefetch
@@ -355,12 +355,12 @@ impl Session {
     }
 
     /// True if it goes by credit for JMS.
-    pub fn has_subscribers(&self) -> bool {
+    pub(crate) fn has_subscribers(&self) -> bool {
         self.credit.is_some() && self.link.is_none()
     }
 
     /// Uses up one credit for the last output, which is a delivery.
-    pub fn use_credit(&mut self, is_first_of_group: bool) {
+    pub(crate) fn use_credit(&mut self, is_first_of_group: bool) {
         self.credit = self.credit.map(|credit| credit - 1);
         if is_first_of_group
             && self.has_subscribers()
@@ -371,7 +371,7 @@ impl Session {
     }
 
     /// Takes back the credit of deliveries that will not leave.
-    pub fn refund(&mut self, deliveries: usize) {
+    pub(crate) fn refund(&mut self, deliveries: usize) {
         self.credit = self.credit.map(|credit| credit + deliveries as i64);
     }
 }

@@ -61,14 +61,14 @@ pub struct QueueSettings {
 
 impl QueueType {
     /// This type, for `Policy::choose`.
-    pub fn target(self) -> Target {
+    pub(crate) fn target(self) -> Target {
         [Target::Classic, Target::Quorum, Target::Stream][self as usize]
     }
 }
 
 impl QueueSettings {
     /// Checks the arguments of any declaration, and returns the type.
-    pub fn check_arguments(queue: Resource, arguments: &Table) -> Result<QueueType, Error> {
+    pub(crate) fn check_arguments(queue: Resource, arguments: &Table) -> Result<QueueType, Error> {
         arguments::exchange_name("x-dead-letter-exchange", queue, arguments)?;
         let kind = QueueType::of(queue, arguments)?;
         arguments::check(OF_QUEUES, queue, kind, arguments)?;
@@ -85,7 +85,7 @@ impl QueueSettings {
     }
 
     /// Checks the declaration of a new queue, with its arguments, and returns the type.
-    pub fn check(queue: Resource, spec: &QueueSpec) -> Result<QueueType, Error> {
+    pub(crate) fn check(queue: Resource, spec: &QueueSpec) -> Result<QueueType, Error> {
         let kind = Self::check_arguments(queue, &spec.arguments)?;
         let properties = [
             ("auto-delete", spec.auto_delete),
@@ -131,7 +131,7 @@ impl QueueSettings {
     }
 
     /// The settings of a queue whose arguments were checked.
-    pub fn new(kind: QueueType, arguments: &Table, policy: Option<&Policy>) -> Self {
+    pub(crate) fn new(kind: QueueType, arguments: &Table, policy: Option<&Policy>) -> Self {
         let values_of = |key: &str| {
             [
                 arguments.get(format!("x-{key}")),
@@ -324,7 +324,7 @@ impl ExchangeSettings {
 
 /// The settings of a consumer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ConsumerSettings {
+pub(crate) struct ConsumerSettings {
     /// `x-priority`: consumers with a higher one are served first.
     pub priority: i64,
     /// `x-stream-offset`.
@@ -333,7 +333,7 @@ pub struct ConsumerSettings {
 
 impl ConsumerSettings {
     /// Checks a consumer's arguments.
-    pub fn new(
+    pub(crate) fn new(
         now: Instant,
         queue: Resource,
         kind: QueueType,

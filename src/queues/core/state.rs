@@ -18,8 +18,8 @@ use crate::trace::Trace;
 use crate::vhost::Vhost;
 use crate::warnings::Warnings;
 use crate::{
-    ConnectionId, ConsumerId, Counters, Limits, MessageId, Name, Options, Output, ReaderId,
-    SessionId, TopicRequest, User,
+    ConnectionId, ConsumerId, Limits, MessageId, Name, Options, Output, ReaderId, SessionId,
+    TopicRequest, User,
 };
 
 /// All virtual hosts with their exchanges and queues, and all clients' connections, sessions and
@@ -56,7 +56,6 @@ pub struct Queues {
     pub(crate) jms: crate::jms::State,
     pub(crate) rewrite: Option<Rewrite>,
     pub(crate) trace: Trace,
-    pub(crate) counters: Counters,
     pub(crate) churn: Meter,
     pub(crate) next_sample: Instant,
     pub(crate) last_published: (MessageId, bool),
@@ -100,7 +99,6 @@ impl Queues {
             jms: Default::default(),
             rewrite: None,
             trace: Trace::default(),
-            counters: Counters::default(),
             churn: Meter::default(),
             next_sample: next_sample(now),
             last_published: (MessageId(0), false),
@@ -169,7 +167,7 @@ pub(crate) struct WorkList {
 
 impl WorkList {
     /// Makes sure that a queue is served before the current call returns.
-    pub fn touch(&mut self, queue: &mut Queue) {
+    pub(crate) fn touch(&mut self, queue: &mut Queue) {
         if !std::mem::replace(&mut queue.is_dirty, true) {
             self.dirty.push_back(queue.id);
         }
@@ -177,21 +175,21 @@ impl WorkList {
 
     /// Puts a queue off until the clock has moved. It is then served after those that were put off
     /// earlier.
-    pub fn defer(&mut self, queue: &mut Queue) {
+    pub(crate) fn defer(&mut self, queue: &mut Queue) {
         if !std::mem::replace(&mut queue.is_deferred, true) {
             self.deferred.push_back(queue.id);
         }
     }
 
     /// Notes that a session may have an output.
-    pub fn list(&mut self, id: SessionId, session: &mut Session) {
+    pub(crate) fn list(&mut self, id: SessionId, session: &mut Session) {
         if !std::mem::replace(&mut session.is_listed, true) {
             self.listed.push_back(id);
         }
     }
 
     /// Adds an output to a session.
-    pub fn send(&mut self, id: SessionId, session: &mut Session, pending: PendingOutput) {
+    pub(crate) fn send(&mut self, id: SessionId, session: &mut Session, pending: PendingOutput) {
         if let PendingOutput::Delivery(outgoing) = &pending {
             session.output_bytes += u64::from(outgoing.body_bytes);
         }
@@ -203,7 +201,7 @@ impl WorkList {
 
     /// Moves a timer from `set_for` to `at` if that is earlier. A timer that fires too early is set
     /// again then, which is cheaper than moving it for each message.
-    pub fn advance_timer(&mut self, timer: Timer, set_for: &mut Instant, at: Instant) {
+    pub(crate) fn advance_timer(&mut self, timer: Timer, set_for: &mut Instant, at: Instant) {
         if at < *set_for {
             self.timers.remove(&(std::mem::replace(set_for, at), timer));
             self.timers.insert((at, timer));

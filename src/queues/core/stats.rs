@@ -82,7 +82,7 @@ impl Stat {
 pub(crate) struct Counts([u64; STATS]);
 
 impl Counts {
-    pub fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.0
             .iter_mut()
             .zip(other.0)
@@ -126,7 +126,7 @@ pub(crate) struct Meter {
 impl Meter {
     /// Takes a sample. `counts` are the meter's own, plus those that the object derives from its
     /// state.
-    pub fn sample(&mut self, at: Instant, counts: Counts) {
+    pub(crate) fn sample(&mut self, at: Instant, counts: Counts) {
         if counts == self.sampled {
             return;
         }
@@ -141,7 +141,7 @@ impl Meter {
         }
     }
 
-    pub fn view(&self, now: Instant, counts: Counts) -> Stats<'_> {
+    pub(crate) fn view(&self, now: Instant, counts: Counts) -> Stats<'_> {
         Stats {
             now,
             counts,

@@ -19,7 +19,7 @@ pub(crate) struct StreamFilter {
 
 impl StreamFilter {
     /// `None` if a consumer with these arguments wants all messages.
-    pub fn of(arguments: &Table) -> Option<Self> {
+    pub(crate) fn of(arguments: &Table) -> Option<Self> {
         let values = match arguments.get(FILTER)? {
             Value::Array(values) => values.iter().filter_map(text).cloned().collect(),
             value => BTreeSet::from([text(value)?.clone()]),
@@ -30,7 +30,7 @@ impl StreamFilter {
         })
     }
 
-    pub fn matches(&self, message: &Message) -> bool {
+    pub(crate) fn matches(&self, message: &Message) -> bool {
         let value = message.header("x-stream-filter-value").and_then(text);
         // As in RabbitMQ, an empty value counts as none.
         self.matches_unfiltered && value.is_none_or(Bytes::is_empty)

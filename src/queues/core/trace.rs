@@ -18,13 +18,13 @@ pub(crate) struct Trace {
 
 impl Trace {
     /// True if there are events or a recording.
-    pub fn is_watched(&self) -> bool {
+    pub(crate) fn is_watched(&self) -> bool {
         self.is_on || self.recording.is_some()
     }
 
     /// Records that a message is dropped. A drop that is a fault makes an event even while tracing
     /// is off, for the host's log.
-    pub fn dropped(&mut self, queue: &Queue, message: MessageId, reason: DropReason) {
+    pub(crate) fn dropped(&mut self, queue: &Queue, message: MessageId, reason: DropReason) {
         self.record(queue, message, StepKind::Dropped(reason));
         let is_fault = matches!(
             reason,
@@ -42,7 +42,7 @@ impl Trace {
         }
     }
 
-    pub fn dead_lettered(&mut self, queue: &Queue, message: MessageId, reason: DeathReason) {
+    pub(crate) fn dead_lettered(&mut self, queue: &Queue, message: MessageId, reason: DeathReason) {
         self.record(queue, message, StepKind::DeadLettered(reason));
         self.emit(queue, |vhost, queue| Event::DeadLettered {
             vhost,
@@ -52,7 +52,7 @@ impl Trace {
         });
     }
 
-    pub fn requeued(&mut self, queue: &Queue, message: MessageId) {
+    pub(crate) fn requeued(&mut self, queue: &Queue, message: MessageId) {
         self.record(queue, message, StepKind::Requeued);
         self.emit(queue, |vhost, queue| Event::Requeued {
             vhost,
@@ -62,14 +62,14 @@ impl Trace {
     }
 
     /// Adds a step to a message that is recorded.
-    pub fn record(&mut self, queue: &Queue, message: MessageId, kind: StepKind) {
+    pub(crate) fn record(&mut self, queue: &Queue, message: MessageId, kind: StepKind) {
         if let Some(recording) = &mut self.recording {
             recording.step(message, Some(&queue.name), kind);
         }
     }
 
     /// Adds an event if tracing is on. `event` gets the names of the virtual host and the queue.
-    pub fn emit(&mut self, queue: &Queue, event: impl FnOnce(Name, Name) -> Event) {
+    pub(crate) fn emit(&mut self, queue: &Queue, event: impl FnOnce(Name, Name) -> Event) {
         if self.is_on && !queue.is_delay() {
             self.events
                 .push_back(event(queue.vhost.clone(), queue.name.clone()));

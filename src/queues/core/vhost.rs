@@ -41,7 +41,7 @@ pub(crate) struct Exchange {
 }
 
 impl Exchange {
-    pub fn new(spec: ExchangeSpec, settings: ExchangeSettings) -> Self {
+    pub(crate) fn new(spec: ExchangeSpec, settings: ExchangeSettings) -> Self {
         // `settings` were made from the same arguments, so these are valid.
         let router = Router::new(settings.kind, &spec.arguments)
             .ok()
@@ -74,7 +74,7 @@ pub(crate) struct Route {
 
 impl Route {
     /// A route straight into a queue, which bypasses all exchanges.
-    pub fn to(queue: Option<QueueId>) -> Self {
+    pub(crate) fn to(queue: Option<QueueId>) -> Self {
         Self {
             queues: Vec::from_iter(queue),
             ..Self::default()
@@ -97,7 +97,7 @@ pub(crate) struct Vhost {
 }
 
 impl Vhost {
-    pub fn new(spec: VhostSpec) -> Self {
+    pub(crate) fn new(spec: VhostSpec) -> Self {
         let built_in = BUILT_IN.map(|(name, kind_name, kind)| {
             let spec = ExchangeSpec {
                 kind: kind_name.into(),
@@ -130,7 +130,7 @@ impl Vhost {
 
     /// Routes a message from this exchange on. Each exchange is passed once, so cycles end. With
     /// `ignores_cc`, `CC` and `BCC` don't count.
-    pub fn route(
+    pub(crate) fn route(
         &self,
         first: &Name,
         message: &Message,

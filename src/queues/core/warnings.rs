@@ -19,7 +19,7 @@ pub(crate) struct Warnings {
 
 impl Warnings {
     /// Adds a warning, unless this subject has had one. `kind` is a plural noun.
-    pub fn add(&mut self, kind: &'static str, subject: String, text: Arguments) {
+    pub(crate) fn add(&mut self, kind: &'static str, subject: String, text: Arguments) {
         let subjects = self.subjects.entry(kind).or_default();
         if subjects.len() > PER_KIND_MAX || !subjects.insert(subject) {
             return;
@@ -33,14 +33,14 @@ impl Warnings {
     }
 
     /// Warns if a setting is unknown, or never has an effect.
-    pub fn audit(&mut self, place: Place, name: &str, owner: &dyn Display) {
+    pub(crate) fn audit(&mut self, place: Place, name: &str, owner: &dyn Display) {
         if Row::find(place, name).is_none_or(|row| row.effect.is_none()) {
             self.ignored(place, name, owner);
         }
     }
 
     /// Gives a setting's warning from the table.
-    pub fn ignored(&mut self, place: Place, name: &str, owner: &dyn Display) {
+    pub(crate) fn ignored(&mut self, place: Place, name: &str, owner: &dyn Display) {
         match Row::find(place, name).and_then(|row| row.warning) {
             Some(why) => {
                 let text = format_args!("ignored '{name}' of {owner}. {why}");
@@ -50,7 +50,7 @@ impl Warnings {
         }
     }
 
-    pub fn unknown(&mut self, place: Place, name: &str, owner: &dyn Display) {
+    pub(crate) fn unknown(&mut self, place: Place, name: &str, owner: &dyn Display) {
         let text =
             format_args!("ignored '{name:.255}' of {owner}. tabmq does not know this setting.");
         self.add("unknown settings", format!("{place:?} {name:.255}"), text);

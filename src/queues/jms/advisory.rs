@@ -51,7 +51,7 @@ pub(crate) struct Advisory {
 }
 
 impl Advisory {
-    pub fn of_destination(destination: &Address, is_added: bool) -> Self {
+    pub(crate) fn of_destination(destination: &Address, is_added: bool) -> Self {
         let advice = Advice {
             destination: destination.clone(),
             consumer: None,
@@ -65,7 +65,7 @@ impl Advisory {
     }
 
     /// `count`: the consumers of the destination now.
-    pub fn of_consumer(
+    pub(crate) fn of_consumer(
         destination: &Address,
         consumer: SessionId,
         is_added: bool,
@@ -83,7 +83,7 @@ impl Advisory {
         }
     }
 
-    pub fn of_notice(notice: &Notice) -> Self {
+    pub(crate) fn of_notice(notice: &Notice) -> Self {
         let (what, destination, id) = match notice {
             Notice::Added(destination) => return Self::of_destination(destination, true),
             Notice::Removed(destination) => return Self::of_destination(destination, false),
@@ -103,7 +103,7 @@ impl Advisory {
     }
 
     /// Sends it to all subscriptions of its topic, or only to the one with this queue.
-    pub fn send(self, queues: &mut Queues, only: Option<&str>) {
+    pub(crate) fn send(self, queues: &mut Queues, only: Option<&str>) {
         let Self {
             topic,
             advice,

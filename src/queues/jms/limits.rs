@@ -11,11 +11,11 @@ pub const NAME_BYTES_MAX: usize = 1024;
 /// The most parts of a composite destination.
 pub const PARTS_MAX: usize = 1000;
 /// The most bytes of all copies of a message for a composite destination.
-pub const COPIED_BYTES_MAX: usize = 64 << 20;
+pub(crate) const COPIED_BYTES_MAX: usize = 64 << 20;
 /// The most consumers, temporary destinations or open transactions of a connection, each.
 pub const OBJECTS_MAX: usize = 10_000;
 /// A larger prefetch counts as this one.
-pub const PREFETCH_MAX: u32 = 100_000;
+pub(crate) const PREFETCH_MAX: u32 = 100_000;
 /// The most sends and acknowledged messages in a transaction.
 pub const TRANSACTION_STEPS_MAX: usize = 10_000;
 /// The most bytes in a connection's open transactions.
@@ -29,8 +29,8 @@ pub const PENDING_ANSWERS_MAX: usize = 4096;
 pub const UNSENT_ANSWER_BYTES_MAX: usize = 4 << 20;
 
 /// From the socket's start to the client's login. Then the socket is dropped.
-pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a closing connection waits for the commit of what it has done.
 pub const DRAIN_TIMEOUT: Duration = Duration::from_secs(8);
 /// Shorter intervals of heartbeats count as this one.
-pub const HEARTBEAT_MIN: Duration = Duration::from_millis(50);
+pub(crate) const HEARTBEAT_MIN: Duration = Duration::from_millis(50);

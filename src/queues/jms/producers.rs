@@ -26,7 +26,12 @@ pub(crate) struct Producers {
 
 impl Producers {
     /// Records a send. False if it is a duplicate of one from another connection.
-    pub fn admit(&mut self, producer: &[u8], sequence: i64, connection: ConnectionId) -> bool {
+    pub(crate) fn admit(
+        &mut self,
+        producer: &[u8],
+        sequence: i64,
+        connection: ConnectionId,
+    ) -> bool {
         self.sends += 1;
         let new = LastSend {
             sequence,

@@ -18,7 +18,7 @@ use crate::resources::parameters::{self, SHOVEL};
 use crate::resources::{accounts, bindings, clients, health, status, topology, unsupported};
 
 /// What a handler has done, which decides when its response is sent.
-pub enum HandlerResult {
+pub(crate) enum HandlerResult {
     /// Nothing was changed.
     Read(Response),
     /// The response waits for the commit.
@@ -29,7 +29,7 @@ pub enum HandlerResult {
     Begun(Transfer),
 }
 
-pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<HandlerResult> {
+pub(crate) fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<HandlerResult> {
     if let Some(transfer) = transfer(method, path, call) {
         return transfer.map(HandlerResult::Begun);
     }

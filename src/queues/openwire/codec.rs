@@ -12,7 +12,7 @@ use bytes::{Buf, BufMut, Bytes, TryGetError};
 use crate::{text, types};
 
 /// The most objects, or maps and lists, within each other.
-pub const DEPTH_MAX: usize = 32;
+pub(crate) const DEPTH_MAX: usize = 32;
 
 /// Why a frame can't be read. The connection can't go on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub struct Reader(pub Bytes);
 
 impl Reader {
     /// `b`.
-    pub fn bool(&mut self) -> Result<bool, Broken> {
+    pub(crate) fn bool(&mut self) -> Result<bool, Broken> {
         Ok(self.0.try_get_u8()? != 0)
     }
 
@@ -43,17 +43,17 @@ impl Reader {
     }
 
     /// `i`.
-    pub fn int(&mut self) -> Result<i32, Broken> {
+    pub(crate) fn int(&mut self) -> Result<i32, Broken> {
         Ok(self.0.try_get_i32()?)
     }
 
     /// `l`.
-    pub fn long(&mut self) -> Result<i64, Broken> {
+    pub(crate) fn long(&mut self) -> Result<i64, Broken> {
         Ok(self.0.try_get_i64()?)
     }
 
     /// So many bytes.
-    pub fn raw(&mut self, length: usize) -> Result<Bytes, Broken> {
+    pub(crate) fn raw(&mut self, length: usize) -> Result<Bytes, Broken> {
         if length > self.0.len() {
             Err(CUT)
         } else {
@@ -68,13 +68,13 @@ impl Reader {
     }
 
     /// A string without its "present", in UTF-8.
-    pub fn utf(&mut self) -> Result<Bytes, Broken> {
+    pub(crate) fn utf(&mut self) -> Result<Bytes, Broken> {
         let length = self.0.try_get_u16()?;
         self.raw(length.into()).map(text::to_utf8)
     }
 
     /// `s`.
-    pub fn string(&mut self) -> Result<Option<Bytes>, Broken> {
+    pub(crate) fn string(&mut self) -> Result<Option<Bytes>, Broken> {
         self.bool()?.then(|| self.utf()).transpose()
     }
 
@@ -86,17 +86,17 @@ impl Reader {
     }
 
     /// `x`.
-    pub fn bytes(&mut self) -> Result<Option<Bytes>, Broken> {
+    pub(crate) fn bytes(&mut self) -> Result<Option<Bytes>, Broken> {
         self.bool()?.then(|| self.sized()).transpose()
     }
 
     /// The beginning of an `o`: its type.
-    pub fn object(&mut self) -> Result<Option<u8>, Broken> {
+    pub(crate) fn object(&mut self) -> Result<Option<u8>, Broken> {
         self.bool()?.then(|| self.byte()).transpose()
     }
 
     /// The beginning of an `o` that must have this type. False if it is not present.
-    pub fn expect(&mut self, kind: u8) -> Result<bool, Broken> {
+    pub(crate) fn expect(&mut self, kind: u8) -> Result<bool, Broken> {
         match self.object()? {
             Some(other) if other != kind => Err(Broken("A field has an object of another type")),
             found => Ok(found.is_some()),
@@ -161,7 +161,7 @@ impl Writer<'_> {
     }
 
     /// A string without its "present". Of a longer one, the characters that fit.
-    pub fn utf(&mut self, utf8: &[u8]) -> &mut Self {
+    pub(crate) fn utf(&mut self, utf8: &[u8]) -> &mut Self {
         let modified = text::to_modified(utf8);
         let is_start = |at: &usize| modified.get(*at).is_none_or(|byte| byte & 0xc0 != 0x80);
         let length = (0..=modified.len().min(u16::MAX.into()))

@@ -20,7 +20,7 @@ pub(crate) struct Id {
 impl Id {
     /// The fields of an object of this type. A session's id has no value, and a connection's no
     /// session.
-    pub fn read_fields(from: &mut Reader, kind: u8) -> Result<Self, Broken> {
+    pub(crate) fn read_fields(from: &mut Reader, kind: u8) -> Result<Self, Broken> {
         let connection = from.string()?.filter(|id| id.len() <= CONNECTION_BYTES_MAX);
         let connection = connection.ok_or(Broken(
             "A connection's id is missing, or longer than 200 bytes",
@@ -43,7 +43,7 @@ impl Id {
     }
 
     /// An `o` of this type, which must be present.
-    pub fn read(from: &mut Reader, kind: u8) -> Result<Self, Broken> {
+    pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<Self, Broken> {
         if from.expect(kind)? {
             Self::read_fields(from, kind)
         } else {
@@ -52,21 +52,21 @@ impl Id {
     }
 
     /// A copy that holds on to no frame.
-    pub fn detached(&self) -> Self {
+    pub(crate) fn detached(&self) -> Self {
         Self {
             connection: Bytes::copy_from_slice(&self.connection),
             ..*self
         }
     }
 
-    pub fn write_consumer(&self, to: &mut Writer) {
+    pub(crate) fn write_consumer(&self, to: &mut Writer) {
         to.object(types::CONSUMER_ID)
             .string(Some(&self.connection))
             .long(self.session)
             .long(self.value);
     }
 
-    pub fn write_producer(&self, to: &mut Writer) {
+    pub(crate) fn write_producer(&self, to: &mut Writer) {
         to.object(types::PRODUCER_ID)
             .string(Some(&self.connection))
             .long(self.value)
@@ -74,7 +74,7 @@ impl Id {
     }
 
     /// The id as Java prints it.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         format!(
             "{}:{}:{}",
             String::from_utf8_lossy(&self.connection),
@@ -97,7 +97,7 @@ pub(crate) struct MessageId {
 }
 
 impl MessageId {
-    pub fn read(from: &mut Reader) -> Result<Option<Self>, Broken> {
+    pub(crate) fn read(from: &mut Reader) -> Result<Option<Self>, Broken> {
         if !from.expect(types::MESSAGE_ID)? {
             return Ok(None);
         }
@@ -116,7 +116,7 @@ impl MessageId {
     }
 
     /// Its producer, and its number there.
-    pub fn origin(&self) -> Option<(Bytes, i64)> {
+    pub(crate) fn origin(&self) -> Option<(Bytes, i64)> {
         (self.producer_bytes > 0).then(|| (self.text.slice(..self.producer_bytes), self.sequence))
     }
 }

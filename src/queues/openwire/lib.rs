@@ -18,4 +18,5 @@ mod text;
 pub mod types;
 
 pub use properties::{read_body, write_body};
-pub use server::{FRAME_BYTES_MAX, OpenWire};
+pub(crate) use server::FRAME_BYTES_MAX;
+pub use server::OpenWire;

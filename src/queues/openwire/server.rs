@@ -12,7 +12,7 @@ use crate::ids::Id;
 use crate::{handshake, message, types};
 
 /// The most bytes of a frame. The client learns it, and refuses a larger message itself.
-pub const FRAME_BYTES_MAX: usize = 64 << 20;
+pub(crate) const FRAME_BYTES_MAX: usize = 64 << 20;
 /// The most bytes of the first frame.
 const OFFER_BYTES_MAX: usize = 64 << 10;
 
@@ -30,7 +30,7 @@ pub(crate) struct Reply {
 
 impl Reply {
     /// Refuses a client without a valid login, and ends its connection.
-    pub fn deny(&mut self, error: Error) -> Result<(), Error> {
+    pub(crate) fn deny(&mut self, error: Error) -> Result<(), Error> {
         self.is_denied = true;
         self.closes = true;
         Err(error)

@@ -16,7 +16,7 @@ pub(crate) struct Evaluation<'a, 'f> {
 }
 
 impl<'a> Evaluation<'a, '_> {
-    pub fn truth(&mut self, expression: &'a Expression) -> Option<bool> {
+    pub(crate) fn truth(&mut self, expression: &'a Expression) -> Option<bool> {
         self.steps += 1;
         match expression {
             Expression::Equal(operands) => {
@@ -82,7 +82,7 @@ impl<'a> Evaluation<'a, '_> {
         is_known.then(|| left.compare(&right, self.converts).is_some_and(relation))
     }
 
-    pub fn value(&mut self, expression: &'a Expression) -> Operand<'a> {
+    pub(crate) fn value(&mut self, expression: &'a Expression) -> Operand<'a> {
         let value = match expression {
             Expression::Literal(Operand::Text(text)) => Operand::Text((**text).into()),
             Expression::Literal(value) => value.clone(),

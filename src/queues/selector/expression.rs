@@ -35,7 +35,7 @@ pub(crate) enum Expression {
 
 impl Expression {
     /// True if its value is always a boolean or unknown.
-    pub fn is_condition(&self) -> bool {
+    pub(crate) fn is_condition(&self) -> bool {
         match self {
             Self::Literal(value) => matches!(value, Operand::Bool(_) | Operand::Null),
             Self::Field(_) | Self::Negative(_) | Self::Arithmetic(..) => false,

@@ -19,7 +19,7 @@ pub(crate) struct Pattern(Vec<Piece>);
 impl Pattern {
     /// Parses a pattern. Without `escapes_all`, the escape character is an ordinary one unless `_`,
     /// `%` or another escape character follows it.
-    pub fn new(text: &str, escape: Option<char>, escapes_all: bool) -> Self {
+    pub(crate) fn new(text: &str, escape: Option<char>, escapes_all: bool) -> Self {
         let mut pieces = Vec::new();
         let mut chars = text.chars().peekable();
         while let Some(next) = chars.next() {
@@ -37,7 +37,7 @@ impl Pattern {
     }
 
     /// `None` if `steps` would exceed `STEPS_MAX`.
-    pub fn matches(&self, text: &str, steps: &mut usize) -> Option<bool> {
+    pub(crate) fn matches(&self, text: &str, steps: &mut usize) -> Option<bool> {
         let mut pieces = &self.0[..];
         let mut text = text.chars();
         // A mismatch goes back to the last `%` only, which then takes one more character.

@@ -152,7 +152,7 @@ impl Parser<'_> {
         self.ordered(bound.0)
     }
 
-    pub fn pattern(&mut self) -> Result<Pattern, Invalid> {
+    pub(crate) fn pattern(&mut self) -> Result<Pattern, Invalid> {
         let text = self.string()?;
         if !self.take("ESCAPE") {
             return Ok(Pattern::new(&text, None, false));
@@ -176,7 +176,7 @@ impl Parser<'_> {
         self.expect(")").map(|()| list)
     }
 
-    pub fn sum(&mut self) -> Parsed {
+    pub(crate) fn sum(&mut self) -> Parsed {
         self.arithmetic(&["+", "-"], Self::product)
     }
 
@@ -272,11 +272,11 @@ impl Parser<'_> {
         matches!(self.tokens.last(), Some((Token::Symbol(next), _)) if *next == symbol)
     }
 
-    pub fn take(&mut self, symbol: &str) -> bool {
+    pub(crate) fn take(&mut self, symbol: &str) -> bool {
         self.sees(symbol) && self.tokens.pop().is_some()
     }
 
-    pub fn expect(&mut self, symbol: &str) -> Result<(), Invalid> {
+    pub(crate) fn expect(&mut self, symbol: &str) -> Result<(), Invalid> {
         if self.take(symbol) {
             Ok(())
         } else {
@@ -284,7 +284,7 @@ impl Parser<'_> {
         }
     }
 
-    pub fn fail<T>(&self, why: &str) -> Result<T, Invalid> {
+    pub(crate) fn fail<T>(&self, why: &str) -> Result<T, Invalid> {
         Err(tokens::invalid(
             self.source,
             self.tokens.last().map_or(self.source.len(), |(_, at)| *at),
@@ -299,7 +299,7 @@ impl Parser<'_> {
     }
 
     /// Makes a node, unless the tree gets too deep. `below` is the height of its highest operand.
-    pub fn node(&self, expression: Expression, below: usize) -> Parsed {
+    pub(crate) fn node(&self, expression: Expression, below: usize) -> Parsed {
         if below < DEPTH_MAX {
             Ok((expression, below + 1))
         } else {

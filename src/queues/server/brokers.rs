@@ -9,7 +9,7 @@ use tabmq_client::{ClientInput, ConnId, NetOutput};
 
 /// The client that a connection belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Owner {
+pub(crate) enum Owner {
     /// The journal.
     Journal,
     /// The readers, the catalog, creations and deletions.
@@ -25,7 +25,7 @@ const COUNT: u64 = OWNERS.len() as u64;
 
 /// Translates between the host's connection numbers and those of the server's Kafka clients.
 #[derive(Debug, Clone, Default)]
-pub struct Brokers {
+pub(crate) struct Brokers {
     /// The open connections, by the host's numbers.
     open: SortedSet<ConnId>,
     outputs: VecDeque<NetOutput>,
@@ -33,7 +33,7 @@ pub struct Brokers {
 
 impl Brokers {
     /// Queues a client's operation for the host.
-    pub fn push(&mut self, owner: Owner, mut output: NetOutput) {
+    pub(crate) fn push(&mut self, owner: Owner, mut output: NetOutput) {
         let (NetOutput::Connect { conn, .. }
         | NetOutput::Send { conn, .. }
         | NetOutput::Disconnect(conn)) = &mut output;
@@ -47,7 +47,7 @@ impl Brokers {
     }
 
     /// The owner of an input's connection, and that owner's number of it. `None` for a tick.
-    pub fn route(&mut self, input: &ClientInput<Infallible>) -> Option<(Owner, ConnId)> {
+    pub(crate) fn route(&mut self, input: &ClientInput<Infallible>) -> Option<(Owner, ConnId)> {
         let (ClientInput::Opened(conn) | ClientInput::Closed(conn) | ClientInput::Bytes(conn, _)) =
             input
         else {
@@ -60,7 +60,7 @@ impl Brokers {
     }
 
     /// Closes all connections.
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.outputs.extend(
             std::mem::take(&mut self.open)
                 .into_iter()
@@ -69,13 +69,13 @@ impl Brokers {
     }
 
     /// The next operation for the host.
-    pub fn pop(&mut self) -> Option<NetOutput> {
+    pub(crate) fn pop(&mut self) -> Option<NetOutput> {
         self.outputs.pop_front()
     }
 }
 
 /// An input of the host, for the connection's owner.
-pub fn renumbered<C>(input: ClientInput<Infallible>, conn: ConnId) -> ClientInput<C> {
+pub(crate) fn renumbered<C>(input: ClientInput<Infallible>, conn: ConnId) -> ClientInput<C> {
     match input {
         ClientInput::Opened(_) => ClientInput::Opened(conn),
         ClientInput::Closed(_) => ClientInput::Closed(conn),

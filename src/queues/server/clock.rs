@@ -8,7 +8,7 @@ const STEPS_MAX: u32 = 100;
 
 /// How far a test has asked to move the queues' clock, and the progress towards that.
 #[derive(Debug, Clone, Default)]
-pub struct Clock {
+pub(crate) struct Clock {
     /// How far the queues' clock should be ahead of their clients'.
     pub target: Duration,
     /// The last target at which all that was due had happened, and was committed.
@@ -23,12 +23,12 @@ pub struct Clock {
 
 impl Clock {
     /// True until it has reached its target.
-    pub fn is_moving(&self) -> bool {
+    pub(crate) fn is_moving(&self) -> bool {
         self.reached < self.target
     }
 
     /// Takes a step. False if the next must wait for another turn.
-    pub fn step(&mut self, queues: &mut Queues) -> bool {
+    pub(crate) fn step(&mut self, queues: &mut Queues) -> bool {
         if let Some((target, _)) = self
             .committing
             .take_if(|(_, commit)| commit.is_stored(queues))

@@ -42,7 +42,7 @@ enum Step {
 
 /// The state machine that creates one topic.
 #[derive(Debug, Clone)]
-pub struct Creation {
+pub(crate) struct Creation {
     name: String,
     settings: Vec<Setting>,
     step: Step,
@@ -50,7 +50,7 @@ pub struct Creation {
 
 impl Creation {
     /// A topic with these settings, of which the first is essential.
-    pub fn new(name: &str, settings: Vec<Setting>) -> Self {
+    pub(crate) fn new(name: &str, settings: Vec<Setting>) -> Self {
         Self {
             name: name.to_owned(),
             settings,
@@ -59,7 +59,7 @@ impl Creation {
     }
 
     /// Sends the next request.
-    pub fn send(&self, now: Instant, net: &mut Net) -> Tag {
+    pub(crate) fn send(&self, now: Instant, net: &mut Net) -> Tag {
         let body: Request = match &self.step {
             // Count brokers that are down too, or the topic would never get replicas on them.
             Step::Counting => DescribeClusterRequest::default()
@@ -87,7 +87,7 @@ impl Creation {
     }
 
     /// Takes a response. After a failure, the next request begins a new try.
-    pub fn handle_response(&mut self, answer: RequestResult) -> Result<Progress, Failure> {
+    pub(crate) fn handle_response(&mut self, answer: RequestResult) -> Result<Progress, Failure> {
         let answer = answer.map_err(Failure::from);
         self.step = match (std::mem::replace(&mut self.step, Step::Counting), answer) {
             (_, Err(failure)) if failure.is_retriable() => return Err(failure),
@@ -161,7 +161,7 @@ impl Creation {
 }
 
 /// A request for the metadata of one topic, which does not create it.
-pub fn lookup(name: &str) -> Request {
+pub(crate) fn lookup(name: &str) -> Request {
     let topic = MetadataRequestTopic::default().with_name(Some(wire_topic(name)));
     MetadataRequest::default()
         .with_topics(Some(vec![topic]))
@@ -170,7 +170,7 @@ pub fn lookup(name: &str) -> Request {
 }
 
 /// True if the response to a `lookup` has the topic.
-pub fn has_topic(body: &MetadataResponse) -> bool {
+pub(crate) fn has_topic(body: &MetadataResponse) -> bool {
     body.topics
         .first()
         .is_some_and(|topic| topic.error_code == 0)

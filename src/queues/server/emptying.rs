@@ -17,13 +17,13 @@ use crate::topics::{LogStart, Topics};
 const PATH: &str = "empty";
 
 /// True for the host's own request.
-pub fn is_asked_by(request: &Request) -> bool {
+pub(crate) fn is_asked_by(request: &Request) -> bool {
     request.path == PATH && request.login.is_none()
 }
 
 /// The requests that have no response yet.
 #[derive(Debug, Clone, Default)]
-pub struct Emptying {
+pub(crate) struct Emptying {
     /// The requests that wait for the queues to be loaded.
     waiting: Vec<(CallId, Vec<LogStart>)>,
     /// The requests that wait for the journal and for the streams.
@@ -31,7 +31,7 @@ pub struct Emptying {
 }
 
 impl Emptying {
-    pub fn accept(&mut self, call: CallId, body: &str, outputs: &mut VecDeque<Output>) {
+    pub(crate) fn accept(&mut self, call: CallId, body: &str, outputs: &mut VecDeque<Output>) {
         match serde_json::from_str(body) {
             Ok(starts) => self.waiting.push((call, starts)),
             Err(_) => outputs.push_back(Output::Response(
@@ -42,7 +42,7 @@ impl Emptying {
     }
 
     /// Deletes the messages if a request waits. Returns true if it did.
-    pub fn start(
+    pub(crate) fn start(
         &mut self,
         now: Instant,
         queues: &mut Queues,
@@ -64,12 +64,17 @@ impl Emptying {
     }
 
     /// True while a request waits for its deletions to be stored.
-    pub fn is_storing(&self) -> bool {
+    pub(crate) fn is_storing(&self) -> bool {
         !self.storing.is_empty()
     }
 
     /// Answers when the deletions are stored, and no message is on its way into a stream.
-    pub fn flush(&mut self, queues: &Queues, topics: &Topics, outputs: &mut VecDeque<Output>) {
+    pub(crate) fn flush(
+        &mut self,
+        queues: &Queues,
+        topics: &Topics,
+        outputs: &mut VecDeque<Output>,
+    ) {
         let done = self.storing.extract_if(.., |(_, commit)| {
             commit.is_removed(queues) && topics.is_idle()
         });
@@ -85,7 +90,7 @@ impl Emptying {
     }
 
     /// Answers all requests with 503.
-    pub fn refuse_all(&mut self, reason: &str, outputs: &mut VecDeque<Output>) {
+    pub(crate) fn refuse_all(&mut self, reason: &str, outputs: &mut VecDeque<Output>) {
         outputs.extend(
             self.waiting
                 .drain(..)

@@ -24,24 +24,24 @@ use tabmq_protocol::{Aborted, ErrorCode, Request, Response, StrBytes};
 use crate::retry::RequestResult;
 
 /// The timeout of a request that the broker answers without waiting.
-pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a leader waits for its followers to take a batch.
 const PRODUCE_WAIT: Duration = Duration::from_secs(4);
 /// The first version of Produce and of Fetch with topic ids (KIP-516).
-pub const TOPIC_ID_VERSION: i16 = 13;
+pub(crate) const TOPIC_ID_VERSION: i16 = 13;
 /// The version of ListOffsets in Kafka 3.0.
-pub const LIST_OFFSETS_VERSION: i16 = 7;
+pub(crate) const LIST_OFFSETS_VERSION: i16 = 7;
 
 /// A leader and its epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct LeaderAndEpoch {
+pub(crate) struct LeaderAndEpoch {
     pub leader: BrokerId,
     pub epoch: i32,
 }
 
 /// Why a request has failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Failure {
+pub(crate) enum Failure {
     /// There is no response.
     Net(NetError),
     /// The broker has answered with this error.
@@ -52,12 +52,12 @@ pub enum Failure {
 
 impl Failure {
     /// `Ok` for the code 0.
-    pub fn check(code: i16) -> Result<(), Self> {
+    pub(crate) fn check(code: i16) -> Result<(), Self> {
         ErrorCode::try_from_code(code).map_or(Ok(()), |error| Err(Self::Code(error)))
     }
 
     /// An error that is not retriable, with the broker's message if there is one.
-    pub fn explained(error: ErrorCode, sentence: &str) -> Self {
+    pub(crate) fn explained(error: ErrorCode, sentence: &str) -> Self {
         let name = wire_name(error);
         let sentence = sentence.replace(char::is_control, " ");
         Self::Explained(if sentence.is_empty() {
@@ -69,7 +69,7 @@ impl Failure {
 
     /// The failure of an operation on a topic. If the cluster has denied it, the text says which
     /// ACL is missing.
-    pub fn naming(&self, operation: &str, topic: &str) -> String {
+    pub(crate) fn naming(&self, operation: &str, topic: &str) -> String {
         match self {
             Self::Code(ErrorCode::TopicAuthorizationFailed) => {
                 format!("{self}. The user needs the permission {operation} on the topic {topic}.")
@@ -79,12 +79,12 @@ impl Failure {
     }
 
     /// The failure for a response that lacks what was requested.
-    pub fn incomplete() -> Self {
+    pub(crate) fn incomplete() -> Self {
         Self::Net(NetError::Undecodable)
     }
 
     /// True if the same request may succeed later.
-    pub fn is_retriable(&self) -> bool {
+    pub(crate) fn is_retriable(&self) -> bool {
         match self {
             Self::Net(error) => !matches!(error, NetError::Unsupported(_)),
             Self::Code(error) => error.is_retriable() || *error == ErrorCode::UnknownServerError,
@@ -110,13 +110,13 @@ impl std::fmt::Display for Failure {
 }
 
 /// The protocol's type for the name of a topic.
-pub fn wire_topic(name: &str) -> messages::TopicName {
+pub(crate) fn wire_topic(name: &str) -> messages::TopicName {
     messages::TopicName(StrBytes::from_string(name.to_owned()))
 }
 
 /// A partition to send requests to. They return `None` while it has no leader.
 #[derive(Debug, Clone)]
-pub struct Partition {
+pub(crate) struct Partition {
     /// The topic's name.
     pub topic: TopicName,
     /// The topic's id.
@@ -127,7 +127,7 @@ pub struct Partition {
 
 impl Partition {
     /// The leader and its epoch. If there is none, requests metadata, whose arrival starts a turn.
-    pub fn term(&self, now: Instant, net: &mut Net) -> Option<LeaderAndEpoch> {
+    pub(crate) fn term(&self, now: Instant, net: &mut Net) -> Option<LeaderAndEpoch> {
         let leader = net.leader(&self.topic, self.index);
         if leader.is_none() {
             net.refresh_soon(now);
@@ -139,7 +139,7 @@ impl Partition {
     }
 
     /// Appends a batch. `produced` reads the response.
-    pub fn produce(
+    pub(crate) fn produce(
         &self,
         now: Instant,
         net: &mut Net,
@@ -176,7 +176,7 @@ impl Partition {
     }
 
     /// This partition in a Fetch.
-    pub fn fetch_topic(&self, leader_epoch: i32, from: i64, bytes_max: i32) -> FetchTopic {
+    pub(crate) fn fetch_topic(&self, leader_epoch: i32, from: i64, bytes_max: i32) -> FetchTopic {
         let partition = FetchPartition::default()
             .with_partition(self.index)
             .with_current_leader_epoch(leader_epoch)
@@ -190,7 +190,13 @@ impl Partition {
     }
 
     /// Reads at least one batch, if there is one, without waiting. `fetched` reads the response.
-    pub fn fetch(&self, now: Instant, net: &mut Net, from: i64, bytes_max: i32) -> Option<Tag> {
+    pub(crate) fn fetch(
+        &self,
+        now: Instant,
+        net: &mut Net,
+        from: i64,
+        bytes_max: i32,
+    ) -> Option<Tag> {
         let LeaderAndEpoch { leader, epoch } = self.term(now, net)?;
         let body =
             FetchRequest::default().with_topics(vec![self.fetch_topic(epoch, from, bytes_max)]);
@@ -206,7 +212,7 @@ impl Partition {
 
     /// Asks for the committed offset at a timestamp, `EARLIEST` or `LATEST`. `listed` reads the
     /// response.
-    pub fn list_offset(&self, now: Instant, net: &mut Net, timestamp: i64) -> Option<Tag> {
+    pub(crate) fn list_offset(&self, now: Instant, net: &mut Net, timestamp: i64) -> Option<Tag> {
         let LeaderAndEpoch {
             leader,
             epoch: current_leader_epoch,
@@ -232,7 +238,7 @@ impl Partition {
 
     /// Deletes the records before an offset, without waiting for the followers. `deleted` reads the
     /// response.
-    pub fn delete_before(&self, now: Instant, net: &mut Net, offset: i64) -> Option<Tag> {
+    pub(crate) fn delete_before(&self, now: Instant, net: &mut Net, offset: i64) -> Option<Tag> {
         let leader = self.term(now, net)?.leader;
         let partitions = vec![DeleteRecordsPartition {
             partition_index: self.index,
@@ -251,7 +257,7 @@ impl Partition {
 }
 
 /// A consumer's ListOffsets with `read_committed`.
-pub fn list_offsets(topics: Vec<ListOffsetsTopic>) -> Request {
+pub(crate) fn list_offsets(topics: Vec<ListOffsetsTopic>) -> Request {
     ListOffsetsRequest {
         replica_id: messages::BrokerId(-1),
         isolation_level: 1,
@@ -262,7 +268,7 @@ pub fn list_offsets(topics: Vec<ListOffsetsTopic>) -> Request {
 }
 
 /// Reads a Produce response, and returns the base offset of the batch.
-pub fn produced(answer: RequestResult) -> Result<i64, Failure> {
+pub(crate) fn produced(answer: RequestResult) -> Result<i64, Failure> {
     let Response::Produce(body) = answer? else {
         return Err(Failure::incomplete());
     };
@@ -276,7 +282,7 @@ pub fn produced(answer: RequestResult) -> Result<i64, Failure> {
 }
 
 /// Reads a ListOffsets response. The offset is -1 if no record is as late as the timestamp.
-pub fn listed(answer: RequestResult) -> Result<i64, Failure> {
+pub(crate) fn listed(answer: RequestResult) -> Result<i64, Failure> {
     let Response::ListOffsets(body) = answer? else {
         return Err(Failure::incomplete());
     };
@@ -290,7 +296,7 @@ pub fn listed(answer: RequestResult) -> Result<i64, Failure> {
 }
 
 /// `Ok` if the leader has deleted the records.
-pub fn deleted(answer: RequestResult) -> Result<(), Failure> {
+pub(crate) fn deleted(answer: RequestResult) -> Result<(), Failure> {
     let Response::DeleteRecords(body) = answer? else {
         return Err(Failure::incomplete());
     };
@@ -307,7 +313,7 @@ pub fn deleted(answer: RequestResult) -> Result<(), Failure> {
 }
 
 /// Reads the response to a Fetch of one partition at the offset `from`.
-pub fn fetched(answer: RequestResult, from: i64) -> Result<Fetched, Failure> {
+pub(crate) fn fetched(answer: RequestResult, from: i64) -> Result<Fetched, Failure> {
     let Response::Fetch(body) = answer? else {
         return Err(Failure::incomplete());
     };
@@ -322,7 +328,7 @@ pub fn fetched(answer: RequestResult, from: i64) -> Result<Fetched, Failure> {
 
 /// What a Fetch has brought of one partition.
 #[derive(Debug, Clone)]
-pub struct Fetched {
+pub(crate) struct Fetched {
     /// Its complete batches, except transaction markers and batches of aborted transactions. The
     /// first may begin before the fetch's offset.
     pub batches: Vec<(BatchHeader, Bytes)>,
@@ -336,7 +342,7 @@ pub struct Fetched {
 
 impl Fetched {
     /// Splits the data of a partition that was read at `from`.
-    pub fn new(data: PartitionData, from: i64) -> Result<Self, Failure> {
+    pub(crate) fn new(data: PartitionData, from: i64) -> Result<Self, Failure> {
         Failure::check(data.error_code)?;
         let mut fetched = Self {
             batches: Vec::new(),

@@ -23,12 +23,12 @@ struct ProgressReport<'a> {
 }
 
 /// True for the host's own request.
-pub fn is_asked_by(request: &Request) -> bool {
+pub(crate) fn is_asked_by(request: &Request) -> bool {
     request.path == PATH && request.login.is_none()
 }
 
 /// Builds the report. Unlike the management API, this doesn't wait for the journal to be loaded.
-pub fn answer(
+pub(crate) fn answer(
     body: &str,
     queues: Option<&Queues>,
     topics: &Topics,

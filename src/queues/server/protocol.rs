@@ -83,7 +83,7 @@ impl Peer {
 /// What an AMQP socket keeps until its protocol header is complete. If the header names version
 /// 1.0, a new handler is made from this.
 #[derive(Debug, Clone)]
-pub struct VersionDetection {
+pub(crate) struct VersionDetection {
     id: ConnectionId,
     name: String,
     is_in_process: bool,
@@ -94,7 +94,7 @@ pub struct VersionDetection {
 
 /// The `ProtocolHandler` of a socket.
 #[derive(Debug, Clone)]
-pub enum Protocol {
+pub(crate) enum Protocol {
     Amqp(Box<tabmq_amqp::Connection>, Option<Box<VersionDetection>>),
     Amqp1(Box<tabmq_amqp1::rabbitmq::Connection>),
     Jms(Box<tabmq_jms::Connection>),
@@ -130,7 +130,7 @@ impl DerefMut for Protocol {
 
 impl Protocol {
     /// The protocol of a new socket. `name` has its addresses.
-    pub fn new(
+    pub(crate) fn new(
         now: Instant,
         id: ConnectionId,
         name: String,
@@ -168,7 +168,7 @@ impl Protocol {
     }
 
     /// Passes the users to the handler, and keeps them in case an AMQP 1.0 handler replaces it.
-    pub fn set_port_users(&mut self, users: PortUsers) {
+    pub(crate) fn set_port_users(&mut self, users: PortUsers) {
         if let Self::Amqp(_, Some(detection)) = self {
             detection.users = Some(users.clone());
         }
@@ -176,7 +176,7 @@ impl Protocol {
     }
 
     /// Passes the block to the handler, and keeps it in case an AMQP 1.0 handler replaces it.
-    pub fn set_block(&mut self, block: Option<Block>, context: &mut Context) {
+    pub(crate) fn set_block(&mut self, block: Option<Block>, context: &mut Context) {
         if let Self::Amqp(_, Some(detection)) = self {
             detection.block = block;
         }
@@ -184,7 +184,7 @@ impl Protocol {
     }
 
     /// Takes bytes of the client.
-    pub fn receive(&mut self, bytes: Bytes, context: &mut Context) {
+    pub(crate) fn receive(&mut self, bytes: Bytes, context: &mut Context) {
         self.choose_version(&bytes, context);
         self.deref_mut().receive(bytes, context);
     }

@@ -18,7 +18,7 @@ const REQUESTS_MAX: usize = 10_000;
 
 /// The requests of the management API that have no response yet.
 #[derive(Debug, Clone, Default)]
-pub struct Requests {
+pub(crate) struct Requests {
     management: Management,
     /// The requests that wait for the queues to be loaded.
     waiting: SortedMap<ConnectionId, Request>,
@@ -29,13 +29,13 @@ pub struct Requests {
 }
 
 /// The response of a server that can't serve a request.
-pub fn unavailable(call: CallId, reason: &str) -> Output {
+pub(crate) fn unavailable(call: CallId, reason: &str) -> Output {
     Output::Response(call, Response::error(503, "service_unavailable", reason))
 }
 
 impl Requests {
     /// Adds a request, which waits for `start`. False if there are too many.
-    pub fn accept(
+    pub(crate) fn accept(
         &mut self,
         now: Instant,
         call: CallId,
@@ -51,7 +51,7 @@ impl Requests {
     }
 
     /// Begins the waiting requests.
-    pub fn start(&mut self, now: Instant, queues: &mut Queues, sockets: &Sockets) {
+    pub(crate) fn start(&mut self, now: Instant, queues: &mut Queues, sockets: &Sockets) {
         if !self.waiting.is_empty() {
             self.management.set_connection_states(sockets.states());
         }
@@ -62,17 +62,17 @@ impl Requests {
     }
 
     /// Why publishers are blocked, for health checks.
-    pub fn set_blocked(&mut self, reason: Option<&'static str>) {
+    pub(crate) fn set_blocked(&mut self, reason: Option<&'static str>) {
         self.management.set_blocked(reason);
     }
 
     /// Takes an output of the queues for a request.
-    pub fn output(&mut self, output: tabmq_queues::Output, queues: &mut Queues) {
+    pub(crate) fn output(&mut self, output: tabmq_queues::Output, queues: &mut Queues) {
         self.management.output(output, queues);
     }
 
     /// Hands the host the responses, and a 503 for each request whose deadline has passed.
-    pub fn flush(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
+    pub(crate) fn flush(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
         while let Some((connection, response)) = self.management.pop_response() {
             self.begun = self.begun.saturating_sub(1);
             outputs.extend(
@@ -95,7 +95,7 @@ impl Requests {
     }
 
     /// Answers all requests with 503.
-    pub fn refuse_all(&mut self, reason: &str, outputs: &mut VecDeque<Output>) {
+    pub(crate) fn refuse_all(&mut self, reason: &str, outputs: &mut VecDeque<Output>) {
         self.waiting.clear();
         outputs.extend(
             std::mem::take(&mut self.unanswered)
@@ -105,14 +105,14 @@ impl Requests {
     }
 
     /// Moves the deadlines back.
-    pub fn postpone(&mut self, by: Duration) {
+    pub(crate) fn postpone(&mut self, by: Duration) {
         self.unanswered
             .values_mut()
             .for_each(|(_, deadline)| *deadline = *deadline + by);
     }
 
     /// When `flush` is due.
-    pub fn deadline(&self) -> Option<Instant> {
+    pub(crate) fn deadline(&self) -> Option<Instant> {
         self.unanswered
             .values()
             .next()

@@ -6,7 +6,7 @@ use tabmq_client::net::{Backoff, BackoffPolicy, Net, Tag};
 use tabmq_protocol::Response;
 
 /// The response to a request to a broker, or the reason why there is none.
-pub type RequestResult = Result<Response, NetError>;
+pub(crate) type RequestResult = Result<Response, NetError>;
 
 /// At most one request in flight, and the pause after a failure.
 #[derive(Debug, Clone, Default)]
@@ -18,27 +18,27 @@ pub struct Retry {
 
 impl Retry {
     /// True if no request is in flight, and the pause is over.
-    pub fn is_free(&self, now: Instant) -> bool {
+    pub(crate) fn is_free(&self, now: Instant) -> bool {
         self.tag.is_none() && self.not_before <= now
     }
 
     /// Notes the request; `None` if it could not be sent.
-    pub fn sent(&mut self, tag: Option<Tag>) {
+    pub(crate) fn sent(&mut self, tag: Option<Tag>) {
         self.tag = tag;
     }
 
     /// True if this is the request in flight.
-    pub fn has_sent(&self, tag: Tag) -> bool {
+    pub(crate) fn has_sent(&self, tag: Tag) -> bool {
         self.tag == Some(tag)
     }
 
     /// Ends the request in flight if it has this tag, and returns true if so.
-    pub fn ends(&mut self, tag: Tag) -> bool {
+    pub(crate) fn ends(&mut self, tag: Tag) -> bool {
         self.tag.take_if(|sent| *sent == tag).is_some()
     }
 
     /// Begins a pause, and asks for metadata: most failures come from a leader that has changed.
-    pub fn failed(&mut self, now: Instant, net: &mut Net) {
+    pub(crate) fn failed(&mut self, now: Instant, net: &mut Net) {
         self.not_before = self
             .backoff
             .retry_at(now, BackoffPolicy::LOOKUP, net.salt());
@@ -46,7 +46,7 @@ impl Retry {
     }
 
     /// The end of the pause.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         Some(self.not_before).filter(|at| *at > now)
     }
 }

@@ -412,11 +412,6 @@ impl Server {
         self.queues.as_ref()
     }
 
-    /// The server's current state.
-    pub fn state(&self) -> &State {
-        &self.state
-    }
-
     /// The reason why the server is still `Loading`, if a broker has given one.
     pub fn obstacle(&self) -> Option<String> {
         let before_start = self

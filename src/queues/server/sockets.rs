@@ -52,7 +52,7 @@ struct PendingSocket {
 
 /// All sockets of clients.
 #[derive(Debug, Clone, Default)]
-pub struct Sockets {
+pub(crate) struct Sockets {
     connections: SortedMap<SocketId, ConnectionId>,
     waiting: SortedMap<ConnectionId, PendingSocket>,
     open: SortedMap<ConnectionId, Socket>,
@@ -75,7 +75,7 @@ pub struct Sockets {
 
 impl Sockets {
     /// Adds a socket, which waits for `start`. False if there are too many.
-    pub fn accept(
+    pub(crate) fn accept(
         &mut self,
         id: SocketId,
         connection: ConnectionId,
@@ -100,7 +100,7 @@ impl Sockets {
     }
 
     /// Sets who may log in on a socket.
-    pub fn set_port_users(&mut self, id: SocketId, users: PortUsers) {
+    pub(crate) fn set_port_users(&mut self, id: SocketId, users: PortUsers) {
         let Some(connection) = self.connections.get(&id) else {
             return;
         };
@@ -113,7 +113,7 @@ impl Sockets {
 
     /// Begins to serve the oldest waiting socket, and returns it with the bytes that it has
     /// received. With `refuses_jms`, a JMS client of another process is told the reason and closed.
-    pub fn start(
+    pub(crate) fn start(
         &mut self,
         now: Instant,
         refuses_jms: bool,
@@ -165,7 +165,7 @@ impl Sockets {
     }
 
     /// Keeps the bytes of a waiting socket.
-    pub fn keep(&mut self, id: SocketId, bytes: Bytes) {
+    pub(crate) fn keep(&mut self, id: SocketId, bytes: Bytes) {
         if let Some(waiting) = self
             .connections
             .get(&id)
@@ -186,7 +186,7 @@ impl Sockets {
     }
 
     /// Takes bytes of a client. Its publishes wait if there is a block.
-    pub fn receive(
+    pub(crate) fn receive(
         &mut self,
         now: Instant,
         id: SocketId,
@@ -235,7 +235,7 @@ impl Sockets {
     }
 
     /// The connections that may not publish, each with RabbitMQ's word for its state.
-    pub fn states(&self) -> impl Iterator<Item = (ConnectionId, &'static str)> {
+    pub(crate) fn states(&self) -> impl Iterator<Item = (ConnectionId, &'static str)> {
         self.blocked.iter().filter_map(|connection| {
             let socket = self.open.get(connection)?;
             let state = match (socket.block?.is_alarm, socket.protocol.is_held_up()) {
@@ -249,14 +249,14 @@ impl Sockets {
     }
 
     /// Tells all sockets of a block.
-    pub fn block_all(&mut self, now: Instant, block: Block, queues: &mut Queues) {
+    pub(crate) fn block_all(&mut self, now: Instant, block: Block, queues: &mut Queues) {
         for connection in self.open.keys().copied().collect::<Vec<_>>() {
             self.block(now, connection, block, queues);
         }
     }
 
     /// Unblocks the socket that has been blocked longest. False if there is none.
-    pub fn unblock_next(&mut self, now: Instant, queues: &mut Queues) -> bool {
+    pub(crate) fn unblock_next(&mut self, now: Instant, queues: &mut Queues) -> bool {
         let Some(connection) = self.blocked.pop_front() else {
             return false;
         };
@@ -275,7 +275,7 @@ impl Sockets {
     }
 
     /// Notes that this many more bytes have reached a client, which makes room in its window.
-    pub fn written(&mut self, id: SocketId, bytes: usize, queues: &mut Queues) {
+    pub(crate) fn written(&mut self, id: SocketId, bytes: usize, queues: &mut Queues) {
         let Some(&connection) = self.connections.get(&id) else {
             return;
         };
@@ -286,7 +286,7 @@ impl Sockets {
     }
 
     /// Gives an output of the queues to its socket.
-    pub fn output(
+    pub(crate) fn output(
         &mut self,
         now: Instant,
         connection: ConnectionId,
@@ -334,7 +334,7 @@ impl Sockets {
 
     /// Tells the protocols that a reset has deleted all messages, and ends the delays of injected
     /// faults.
-    pub fn messages_deleted(&mut self, now: Instant, queues: &mut Queues) {
+    pub(crate) fn messages_deleted(&mut self, now: Instant, queues: &mut Queues) {
         for connection in Vec::from_iter(self.open.keys().copied()) {
             let Some((socket, broker)) = self.touch(connection) else {
                 continue;
@@ -351,13 +351,13 @@ impl Sockets {
 
     /// Acts on what has happened to the destinations of JMS. True if the queues may have new
     /// outputs.
-    pub fn serve_notices(&mut self, queues: &mut Queues) -> bool {
+    pub(crate) fn serve_notices(&mut self, queues: &mut Queues) -> bool {
         self.broker.serve(queues)
     }
 
     /// Serves the connections of jobs that were touched, that wait, or whose jobs have changed.
     /// True if it must be called again, after the queues' new outputs.
-    pub fn serve_jobs(
+    pub(crate) fn serve_jobs(
         &mut self,
         now: Instant,
         is_blocked: bool,
@@ -408,12 +408,12 @@ impl Sockets {
     }
 
     /// True if a program has begun to wait for the removal of a job since the last call.
-    pub fn take_awaited_removal(&mut self) -> bool {
+    pub(crate) fn take_awaited_removal(&mut self) -> bool {
         std::mem::take(&mut self.awaits_removal)
     }
 
     /// Forgets a socket, and takes its connection from the queues.
-    pub fn remove(&mut self, now: Instant, id: SocketId, queues: Option<&mut Queues>) {
+    pub(crate) fn remove(&mut self, now: Instant, id: SocketId, queues: Option<&mut Queues>) {
         let Some(connection) = self.connections.remove(&id) else {
             return;
         };
@@ -440,7 +440,7 @@ impl Sockets {
     }
 
     /// Runs the timers that are due.
-    pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
+    pub(crate) fn tick(&mut self, now: Instant, queues: &mut Queues) {
         while let Some(&(at, connection)) = self.timers.first().filter(|(at, _)| *at <= now) {
             self.timers.remove(&(at, connection));
             if let Some((socket, broker)) = self.touch(connection) {
@@ -456,7 +456,7 @@ impl Sockets {
 
     /// Gives the host the outputs of the touched sockets. True if a socket has closed, because the
     /// queues may then have new outputs.
-    pub fn flush(
+    pub(crate) fn flush(
         &mut self,
         now: Instant,
         queues: &mut Queues,
@@ -503,7 +503,7 @@ impl Sockets {
     }
 
     /// Closes all sockets, and tells their clients why.
-    pub fn close_all(
+    pub(crate) fn close_all(
         &mut self,
         now: Instant,
         reason: &str,
@@ -535,14 +535,14 @@ impl Sockets {
     }
 
     /// Moves all deadlines back. A timer that is then too early finds nothing due.
-    pub fn postpone(&mut self, by: Duration) {
+    pub(crate) fn postpone(&mut self, by: Duration) {
         self.open
             .values_mut()
             .for_each(|socket| socket.protocol.postpone(by));
     }
 
     /// When `tick` is due.
-    pub fn deadline(&self) -> Option<Instant> {
+    pub(crate) fn deadline(&self) -> Option<Instant> {
         self.timers.first().map(|(at, _)| *at)
     }
 }

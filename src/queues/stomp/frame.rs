@@ -5,9 +5,9 @@ use bytes::{BufMut, Bytes};
 use tabmq_jms::limits::BODY_BYTES_MAX;
 
 /// The most bytes of a frame's command and headers.
-pub const HEAD_BYTES_MAX: usize = 256 << 10;
+pub(crate) const HEAD_BYTES_MAX: usize = 256 << 10;
 /// The most headers of a frame.
-pub const HEADERS_MAX: usize = 1000;
+pub(crate) const HEADERS_MAX: usize = 1000;
 /// The most bytes of a command.
 const COMMAND_BYTES_MAX: usize = 32;
 
@@ -25,7 +25,7 @@ pub enum Version {
 
 impl Version {
     /// The lowest first.
-    pub const ALL: [Self; 3] = [Self::V1_0, Self::V1_1, Self::V1_2];
+    pub(crate) const ALL: [Self; 3] = [Self::V1_0, Self::V1_1, Self::V1_2];
 
     /// `1.2`.
     pub fn as_str(self) -> &'static str {

@@ -164,7 +164,7 @@ impl Clients {
     }
 
     /// True if any client has a new result or event since the last call.
-    pub fn take_news(&self) -> bool {
+    pub(crate) fn take_news(&self) -> bool {
         self.has_news.take()
     }
 
@@ -186,7 +186,7 @@ impl Clients {
 
     /// Runs the next event of the world or of a client. If that event is later than `until`, this
     /// only moves the time to `until` and returns false.
-    pub fn step(&mut self, world: &mut World, until: Instant) -> bool {
+    pub(crate) fn step(&mut self, world: &mut World, until: Instant) -> bool {
         let wake_at = self
             .running
             .iter()

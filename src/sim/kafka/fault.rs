@@ -221,7 +221,7 @@ impl fmt::Display for Fault {
 }
 
 /// Draws the faults for a cluster of `brokers` brokers. All begin within `span`.
-pub fn draw(rng: &mut Rng, brokers: usize, consumers: usize, span: Duration) -> Vec<Fault> {
+pub(crate) fn draw(rng: &mut Rng, brokers: usize, consumers: usize, span: Duration) -> Vec<Fault> {
     let count = 1 + rng.below(8);
     let mut faults: Vec<Fault> = (0..count)
         .map(|_| {
@@ -239,7 +239,7 @@ pub fn draw(rng: &mut Rng, brokers: usize, consumers: usize, span: Duration) -> 
 
 /// Draws a `FaultKind::ContestVoters` for one seed in `CONTESTS_ONE_IN`. It uses a random generator
 /// of its own, so that it does not change the rest of the seed's run.
-pub fn draw_contest(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
+pub(crate) fn draw_contest(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
     let mut rng = Rng::new(seed ^ 0x5eed_c0de);
     (rng.below(CONTESTS_ONE_IN) == 0).then(|| Fault {
         at_ms: rng.below(span.as_millis() as u64),
@@ -258,7 +258,7 @@ const CONTESTS_ONE_IN: u64 = 6;
 /// leaderships. It returns while the quorum is between two leaders: either the other brokers have
 /// just crashed, or the old leader does not know of the new one. The faults come from a random
 /// generator of their own, whose constant is chosen so that the seeds that tests name get none.
-pub fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
+pub(crate) fn draw_return(seed: u64, brokers: usize, span: Duration) -> Vec<Fault> {
     let mut rng = Rng::new(seed ^ 0x5ea006c);
     if rng.below(RETURNS_ONE_IN) != 0 {
         return Vec::new();
@@ -314,7 +314,7 @@ const RETURNS_ONE_IN: u64 = 6;
 /// Draws the loss of a broker's storage for one seed in `LOSSES_ONE_IN`, with a random generator
 /// like that of `draw_return`. Seeds with a contest of voters are left out: a voter without its
 /// storage can't vote, so if the contest removed another voter, no majority would be left.
-pub fn draw_loss(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
+pub(crate) fn draw_loss(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
     let mut rng = Rng::new(seed ^ 0x1055_0c71);
     (rng.below(LOSSES_ONE_IN) == 0 && draw_contest(seed, brokers, span).is_none()).then(|| Fault {
         at_ms: rng.below(span.as_millis() as u64),
@@ -387,7 +387,7 @@ fn draw_kind(rng: &mut Rng, brokers: usize, consumers: usize) -> FaultKind {
 
 impl FaultKind {
     /// Begins the fault in the world. The workload handles faults of consumers.
-    pub fn begin(&self, world: &mut World) {
+    pub(crate) fn begin(&self, world: &mut World) {
         match *self {
             FaultKind::Crash { broker, seed } => world.crash_midway(broker, Rng::new(seed)),
             FaultKind::CrashAfterIos { broker, ios, seed } => {
@@ -430,7 +430,7 @@ impl FaultKind {
     }
 
     /// Ends the fault.
-    pub fn end(&self, world: &mut World) {
+    pub(crate) fn end(&self, world: &mut World) {
         match *self {
             FaultKind::CrashAfterIos { broker, .. } => {
                 world.disarm(broker);

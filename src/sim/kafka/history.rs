@@ -11,7 +11,7 @@ use tabmq_protocol::records::{Record, decode_records};
 
 /// A committed batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct BatchMark {
+pub(crate) struct BatchMark {
     /// The batch's first offset.
     pub base: Offset,
     /// The offset after the batch's last record.
@@ -35,7 +35,7 @@ impl From<&BatchHeader> for BatchMark {
 
 /// One log's committed batches.
 #[derive(Debug, Clone, Default)]
-pub struct Committed {
+pub(crate) struct Committed {
     /// The partition; `None` for the metadata log.
     pub tp: Option<TopicPartition>,
     batches: BTreeMap<Offset, BatchMark>,
@@ -48,13 +48,13 @@ pub struct Committed {
 
 impl Committed {
     /// The end of the committed records.
-    pub fn end(&self) -> Offset {
+    pub(crate) fn end(&self) -> Offset {
         self.end
     }
 
     /// The end of the records that were committed before `epoch`. (Records that were written in an
     /// earlier epoch may be committed much later.)
-    pub fn end_before(&self, epoch: LeaderEpoch) -> Offset {
+    pub(crate) fn end_before(&self, epoch: LeaderEpoch) -> Offset {
         self.ends
             .range(..epoch)
             .next_back()
@@ -62,12 +62,12 @@ impl Committed {
     }
 
     /// The batch that begins at `base`.
-    pub fn batch(&self, base: Offset) -> Option<&BatchMark> {
+    pub(crate) fn batch(&self, base: Offset) -> Option<&BatchMark> {
         self.batches.get(&base)
     }
 
     /// The batch that contains `offset` and begins before it.
-    pub fn batch_around(&self, offset: Offset) -> Option<&BatchMark> {
+    pub(crate) fn batch_around(&self, offset: Offset) -> Option<&BatchMark> {
         self.batches
             .range(..offset)
             .next_back()
@@ -76,12 +76,12 @@ impl Committed {
     }
 
     /// The record at `offset`.
-    pub fn record(&self, offset: Offset) -> Option<&Record> {
+    pub(crate) fn record(&self, offset: Offset) -> Option<&Record> {
         self.records.get(&offset)
     }
 
     /// All records, in order.
-    pub fn records(&self) -> impl Iterator<Item = &Record> {
+    pub(crate) fn records(&self) -> impl Iterator<Item = &Record> {
         self.records.values()
     }
 }
@@ -95,24 +95,24 @@ pub struct History {
 
 impl History {
     /// The committed part of a log.
-    pub fn log(&self, log: LogId) -> Option<&Committed> {
+    pub(crate) fn log(&self, log: LogId) -> Option<&Committed> {
         self.logs.get(&log)
     }
 
     /// The committed part of the newest partition with this name.
-    pub fn named(&self, tp: &TopicPartition) -> Option<&Committed> {
+    pub(crate) fn named(&self, tp: &TopicPartition) -> Option<&Committed> {
         self.logs.get(self.names.get(tp)?)
     }
 
     /// All partitions that have committed records.
-    pub fn partitions(&self) -> impl Iterator<Item = &Committed> {
+    pub(crate) fn partitions(&self) -> impl Iterator<Item = &Committed> {
         self.logs.values().filter(|log| log.tp.is_some())
     }
 
     /// Adds the batches that were committed in `epoch`, from the known end up to `high_watermark`.
     /// Returns the new records without those of transactions, which only take effect when their
     /// transaction ends.
-    pub fn extend(
+    pub(crate) fn extend(
         &mut self,
         log: LogId,
         tp: Option<&TopicPartition>,

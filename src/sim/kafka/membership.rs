@@ -39,7 +39,7 @@ enum State {
 }
 
 /// Adds one broker to the cluster during a run, and decommissions it again.
-pub struct Membership {
+pub(crate) struct Membership {
     id: BrokerId,
     config: BrokerConfig,
     state: State,
@@ -55,7 +55,7 @@ pub struct Membership {
 
 impl Membership {
     /// A broker that joins at one time and leaves at another.
-    pub fn new(
+    pub(crate) fn new(
         config: BrokerConfig,
         admin: Handle<Admin>,
         joins_at: Instant,
@@ -76,7 +76,7 @@ impl Membership {
     }
 
     /// The time of the next step.
-    pub fn next_at(&self) -> Option<Instant> {
+    pub(crate) fn next_at(&self) -> Option<Instant> {
         match self.state {
             State::Away => Some(self.joins_at),
             // A call may still be in flight when it is time to leave.
@@ -88,7 +88,7 @@ impl Membership {
     }
 
     /// The step that is still missing; `None` when the broker has left.
-    pub fn waits_for(&self) -> Option<String> {
+    pub(crate) fn waits_for(&self) -> Option<String> {
         let done = self.state == State::Gone && self.call.is_none();
         (!done).then(|| {
             format!(
@@ -101,7 +101,7 @@ impl Membership {
     /// Takes the next step if it is due. `replayed_max` is the highest offset up to which any
     /// broker has replayed the metadata log: a broker that has replayed less does not know which
     /// partitions are on the leaving broker.
-    pub fn act(&mut self, world: &mut World, replayed_max: Offset, rng: &mut Rng) {
+    pub(crate) fn act(&mut self, world: &mut World, replayed_max: Offset, rng: &mut Rng) {
         for (_, call, result) in self.admin.take_replies() {
             if self.call == Some(call) {
                 self.call = None;

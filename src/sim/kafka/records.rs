@@ -11,7 +11,7 @@ pub(super) type TraceLines = Vec<(Instant, String)>;
 
 /// The name of a record, unique in a run: its value begins with it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RecordName {
+pub(crate) struct RecordName {
     /// True if the record may not be in the log twice.
     pub idempotent: bool,
     /// Its producer.
@@ -22,7 +22,7 @@ pub struct RecordName {
 
 impl RecordName {
     /// Reads the name at the beginning of a record's value; `None` if the value has none.
-    pub fn read(value: &[u8]) -> Option<RecordName> {
+    pub(crate) fn read(value: &[u8]) -> Option<RecordName> {
         let end = value.iter().position(|byte| *byte == b'.')?;
         let name = std::str::from_utf8(value.get(..end)?).ok()?;
         let (producer, number) = name.split_once('-')?;

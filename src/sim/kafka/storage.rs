@@ -157,7 +157,7 @@ impl FaultyStorage {
 
     /// From now on each write also goes through the write-ahead log. The storage panics if reading
     /// or opening through that log gives other contents.
-    pub fn use_journal(&mut self, seed: u64) {
+    pub(crate) fn use_journal(&mut self, seed: u64) {
         self.wal_model = Some(Box::new(WalModel::new(self.stored.clone(), seed)));
     }
 
@@ -178,7 +178,7 @@ impl FaultyStorage {
 
     /// Loses the machine's power. Of the operations that had not reached the disk, only the first
     /// ones remain; `rng` decides how many. Returns the number of lost operations.
-    pub fn lose_power(&mut self, rng: &mut Rng) -> usize {
+    pub(crate) fn lose_power(&mut self, rng: &mut Rng) -> usize {
         let Some(disk) = &mut self.disk else { return 0 };
         let kept = rng.below(disk.unflushed.len() as u64 + 1) as usize;
         let lost = disk.unflushed.len() - kept;
@@ -306,7 +306,7 @@ impl FaultyStorage {
     }
 
     /// Sets the reserve aside again if there is room. Returns whether the storage is still full.
-    pub fn look_for_room(&mut self) -> bool {
+    pub(crate) fn look_for_room(&mut self) -> bool {
         let size = self.is_full().then(|| self.size_bytes());
         if let (Some(size), Some(quota)) = (size, &mut self.quota) {
             let fits = |set_aside| size + set_aside <= quota.bytes;
@@ -373,7 +373,7 @@ impl FaultyStorage {
     }
 
     /// The stored epoch, vote and directory id of the quorum.
-    pub fn quorum_state(&self) -> QuorumState {
+    pub(crate) fn quorum_state(&self) -> QuorumState {
         self.meta(QUORUM_STATE_KEY)
             .and_then(|bytes| QuorumState::decode(bytes))
             .unwrap_or_default()

@@ -56,7 +56,7 @@ const VOTER_CHANGES: usize = 3;
 /// The most calls of one producer that may be without a result.
 const UNANSWERED_MAX: usize = 12;
 /// The number of consumers that a fault may replace.
-pub const CONSUMERS: usize = 3;
+pub(crate) const CONSUMERS: usize = 3;
 
 /// A producer that sends numbered records at random intervals.
 struct ProducerLoad {
@@ -100,7 +100,7 @@ struct Reader {
 }
 
 /// All clients of a run.
-pub struct Workload {
+pub(crate) struct Workload {
     clients: Clients,
     rng: Rng,
     producers: Vec<ProducerLoad>,
@@ -153,7 +153,7 @@ impl Affected for Workload {
 
 impl Workload {
     /// Clients that have not started to work.
-    pub fn new(seed: u64, now: Instant, brokers: usize) -> Self {
+    pub(crate) fn new(seed: u64, now: Instant, brokers: usize) -> Self {
         let mut rng = Rng::new(seed);
         let mut clients = Clients::default();
         let admin = Admin::new(
@@ -288,13 +288,13 @@ impl Workload {
     }
 
     /// Runs the next event of the world or of a client, if it is due at `until` or before.
-    pub fn step(&mut self, world: &mut World, until: Instant) -> bool {
+    pub(crate) fn step(&mut self, world: &mut World, until: Instant) -> bool {
         self.clients.step(world, until)
     }
 
     /// Requests the creation of the topics. With `date_moves`, the topic `solo`, which has no
     /// consumers, gets a short retention.
-    pub fn create_topics(&mut self, world: &mut World, date_moves: bool) {
+    pub(crate) fn create_topics(&mut self, world: &mut World, date_moves: bool) {
         let retention = |name| EXPIRING.iter().filter(move |_| date_moves && name == SOLO);
         let results = self
             .relay
@@ -330,7 +330,7 @@ impl Workload {
     }
 
     /// Starts to produce and consume, and to change topics and brokers within `span`.
-    pub fn start(&mut self, world: &mut World, span: Duration, joining: BrokerConfig) {
+    pub(crate) fn start(&mut self, world: &mut World, span: Duration, joining: BrokerConfig) {
         self.is_sending = true;
         self.transfers.start(&mut self.clients, world.now());
         if let Some(workers) = &mut self.workers {
@@ -476,7 +476,7 @@ impl Workload {
     }
 
     /// The time of the next send or action.
-    pub fn next_at(&self) -> Option<Instant> {
+    pub(crate) fn next_at(&self) -> Option<Instant> {
         let sends = self
             .producers
             .iter()
@@ -492,7 +492,7 @@ impl Workload {
     }
 
     /// Performs the admin actions that are due, and sends the records that are due.
-    pub fn act(&mut self, world: &mut World, checker: &Checker) {
+    pub(crate) fn act(&mut self, world: &mut World, checker: &Checker) {
         while self
             .admin_actions
             .first()
@@ -529,7 +529,7 @@ impl Workload {
     }
 
     /// Stops producing, except for one more record from each producer, which must be acknowledged.
-    pub fn probe(&mut self, world: &mut World) {
+    pub(crate) fn probe(&mut self, world: &mut World) {
         self.is_sending = false;
         self.transfers.stop();
         self.workers.iter_mut().for_each(Workers::stop);
@@ -546,7 +546,7 @@ impl Workload {
     }
 
     /// Passes the clients' new results to the invariants.
-    pub fn gather(&mut self, world: &mut World, checker: &Checker) -> Checked {
+    pub(crate) fn gather(&mut self, world: &mut World, checker: &Checker) -> Checked {
         if !self.clients.take_news() {
             return Ok(());
         }
@@ -680,7 +680,7 @@ impl Workload {
 
     /// The work that clients still wait for. `None` when every call has a result, every last record
     /// is acknowledged, and every group has read and committed all records.
-    pub fn waits_for(&self, checker: &Checker) -> Option<String> {
+    pub(crate) fn waits_for(&self, checker: &Checker) -> Option<String> {
         if let Some(load) = self.producers.iter().find(|load| !load.calls.is_empty()) {
             return Some(format!("producer {} waits for {:?}", load.name, load.calls));
         }
@@ -758,19 +758,19 @@ impl Workload {
     }
 
     /// True if the admin client waits for no result.
-    pub fn admin_is_idle(&self) -> bool {
+    pub(crate) fn admin_is_idle(&self) -> bool {
         self.admin_calls == 0
     }
 
     /// The checks that need the whole run.
-    pub fn at_the_end(&self, checker: &Checker) -> Checked {
+    pub(crate) fn at_the_end(&self, checker: &Checker) -> Checked {
         self.acked.at_the_end(checker)?;
         self.transfers.at_the_end(checker)?;
         self.order.at_the_end(&checker.history)
     }
 
     /// The number of records acknowledged with acks=all.
-    pub fn acked(&self) -> usize {
+    pub(crate) fn acked(&self) -> usize {
         self.acked.count()
     }
 }

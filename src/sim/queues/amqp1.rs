@@ -12,7 +12,7 @@ use tabmq_amqp1::types::{Fields, Value, code};
 
 /// The first value of the client's counters. It is close to the maximum, so that they soon wrap
 /// around.
-pub const FIRST_COUNT: u32 = u32::MAX - 5;
+pub(crate) const FIRST_COUNT: u32 = u32::MAX - 5;
 /// An upper bound for the bytes of a transfer frame before its payload.
 const TRANSFER_BYTES: usize = 64;
 const HANDLE: Value = Value::Uint(0);
@@ -73,7 +73,7 @@ impl Amqp1Client {
     }
 
     /// Attaches a sender. Without an address, each message needs a `to`.
-    pub fn attach_sender(&mut self, address: Option<&str>) {
+    pub(crate) fn attach_sender(&mut self, address: Option<&str>) {
         let target = Value::composite(code::TARGET, Vec::from_iter(address.map(Value::string)));
         let mut fields = vec![Value::string("sender"), HANDLE, Value::Bool(false)];
         fields.resize(10, Value::Null);

@@ -91,7 +91,7 @@ impl AmqpClient {
     }
 
     /// True after the handshake.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.sent_before_open.is_none()
     }
 
@@ -128,7 +128,7 @@ impl AmqpClient {
     }
 
     /// Sends a heartbeat.
-    pub fn heartbeat(&mut self) {
+    pub(crate) fn heartbeat(&mut self) {
         frame::write_heartbeat(&mut self.unsent);
     }
 

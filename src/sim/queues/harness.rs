@@ -48,7 +48,7 @@ pub struct Delivered {
 
 impl Delivered {
     /// The delivery in a deliver or a get-ok.
-    pub fn of(received: Received) -> Option<Self> {
+    pub(crate) fn of(received: Received) -> Option<Self> {
         match received.method {
             Method::BasicDeliver {
                 delivery_tag: tag,
@@ -300,7 +300,7 @@ impl Harness {
     }
 
     /// Like `send`, on any channel.
-    pub fn send_on(&mut self, socket: SocketId, channel: u16, method: Method) {
+    pub(crate) fn send_on(&mut self, socket: SocketId, channel: u16, method: Method) {
         self.peer(socket).client.send(channel, &method);
         self.flush(socket);
     }
@@ -311,7 +311,7 @@ impl Harness {
     }
 
     /// Like `call`, on any channel.
-    pub fn call_on(&mut self, socket: SocketId, channel: u16, method: Method) -> Method {
+    pub(crate) fn call_on(&mut self, socket: SocketId, channel: u16, method: Method) -> Method {
         self.send_on(socket, channel, method);
         self.reply(socket, channel).method
     }
@@ -337,7 +337,7 @@ impl Harness {
     }
 
     /// Like `publish`, on any channel.
-    pub fn publish_on(
+    pub(crate) fn publish_on(
         &mut self,
         socket: SocketId,
         channel: u16,
@@ -464,7 +464,7 @@ impl Harness {
 
     /// Runs the next event. If that is later than `until`, this only moves the time to `until` and
     /// returns false.
-    pub fn step(&mut self, until: Instant) -> bool {
+    pub(crate) fn step(&mut self, until: Instant) -> bool {
         let wake_at = [self.admin.wake_at, self.producer.wake_at]
             .into_iter()
             .fold(self.host.next_at(), earliest);

@@ -207,11 +207,6 @@ impl Host {
         self.newest
     }
 
-    /// The servers that have not ended.
-    pub fn running(&self) -> impl Iterator<Item = ServerId> {
-        self.processes.keys().copied()
-    }
-
     /// A server's state; `None` when it has ended.
     pub fn state(&self, id: ServerId) -> Option<&State> {
         self.processes.get(&id).map(|process| &process.state)
@@ -286,7 +281,7 @@ impl Host {
     }
 
     /// Breaks a socket: bytes on their way are lost, and both ends see it close.
-    pub fn reset(&mut self, id: SocketId) {
+    pub(crate) fn reset(&mut self, id: SocketId) {
         let Some(socket) = self.sockets.remove(&id) else {
             return;
         };
@@ -332,7 +327,7 @@ impl Host {
 
     /// Gives the server of `connect` a request of the management API. One `HostEvent::Response`
     /// follows.
-    pub fn request(&mut self, request: Request) -> CallId {
+    pub(crate) fn request(&mut self, request: Request) -> CallId {
         self.next_number += 1;
         let call = CallId(self.next_number);
         if self.processes.contains_key(&self.target) {
@@ -354,7 +349,7 @@ impl Host {
     }
 
     /// When `wake` is due. It may be in the past.
-    pub fn next_at(&self) -> Option<Instant> {
+    pub(crate) fn next_at(&self) -> Option<Instant> {
         let transit = self.transits.first_key_value().map(|((at, _), _)| *at);
         self.processes
             .values()

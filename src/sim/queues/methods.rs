@@ -132,7 +132,7 @@ pub fn consume(queue: &str, no_ack: bool, arguments: Table) -> Method {
 }
 
 /// Asks for one message.
-pub fn get(queue: &str, no_ack: bool) -> Method {
+pub(crate) fn get(queue: &str, no_ack: bool) -> Method {
     Method::BasicGet {
         queue: text(queue),
         no_ack,
@@ -162,18 +162,8 @@ pub fn confirm_select() -> Method {
 }
 
 /// Closes a channel.
-pub fn close_channel() -> Method {
+pub(crate) fn close_channel() -> Method {
     Method::ChannelClose {
-        reply_code: 200,
-        reply_text: Bytes::new(),
-        class_id: 0,
-        method_id: 0,
-    }
-}
-
-/// Closes the connection, on channel 0.
-pub fn close_connection() -> Method {
-    Method::ConnectionClose {
         reply_code: 200,
         reply_text: Bytes::new(),
         class_id: 0,

@@ -18,7 +18,7 @@ use crate::service::{Kind, NAME_MAX, Service, Target};
 const SELECTOR_MAX: usize = 200;
 /// Headers that STOMP, the server or the Lab reads. A property of such a name would change the
 /// frame's meaning.
-pub const RESERVED: [&str; 13] = [
+pub(crate) const RESERVED: [&str; 13] = [
     "ack",
     "browser",
     "destination",
@@ -33,7 +33,7 @@ pub const RESERVED: [&str; 13] = [
     "transaction",
     "type",
 ];
-pub const RESERVED_PREFIXES: [&str; 2] = ["JMS", "AMQ_"];
+pub(crate) const RESERVED_PREFIXES: [&str; 2] = ["JMS", "AMQ_"];
 
 spec! {
     pub struct SenderSpec {
@@ -56,7 +56,7 @@ spec! {
 
 impl SenderSpec {
     /// Checks the fields that depend on each other.
-    pub fn check(&self) -> InputResult<()> {
+    pub(crate) fn check(&self) -> InputResult<()> {
         let Some(name) = self.property.as_deref() else {
             return require(self.values.is_empty(), "values", "need a `property`");
         };
@@ -77,7 +77,7 @@ impl SenderSpec {
     }
 
     /// The property of the sender's message with this index.
-    pub fn property_of(&self, index: usize) -> Option<(&str, &str)> {
+    pub(crate) fn property_of(&self, index: usize) -> Option<(&str, &str)> {
         Some((
             self.property.as_deref()?,
             &self.values.get(index % self.values.len().max(1))?.0,
@@ -85,7 +85,7 @@ impl SenderSpec {
     }
 
     /// The publisher that carries out this sender's command.
-    pub fn publisher(self: &Rc<Self>) -> PublisherSpec {
+    pub(crate) fn publisher(self: &Rc<Self>) -> PublisherSpec {
         PublisherSpec {
             client: self.client.clone(),
             exchange: None,
@@ -120,7 +120,7 @@ spec! {
 
 impl ReceiverSpec {
     /// Checks the fields that depend on each other.
-    pub fn check(&self) -> InputResult<()> {
+    pub(crate) fn check(&self) -> InputResult<()> {
         require(
             !self.durable || self.destination.is_topic,
             "durable",
@@ -129,7 +129,7 @@ impl ReceiverSpec {
     }
 
     /// The worker that carries out this receiver's command.
-    pub fn worker(self: &Rc<Self>) -> WorkerSpec {
+    pub(crate) fn worker(self: &Rc<Self>) -> WorkerSpec {
         let Destination { is_topic, name } = &self.destination;
         WorkerSpec {
             client: self.client.clone(),

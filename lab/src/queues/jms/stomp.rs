@@ -9,7 +9,7 @@ use crate::queues::publisher::{Outgoing, POISON};
 use crate::queues::worker::{ROUTE, Task};
 
 #[derive(Clone, Default)]
-pub struct StompClient {
+pub(crate) struct StompClient {
     /// True once CONNECTED has come.
     pub is_connected: bool,
     input: Vec<u8>,
@@ -19,7 +19,7 @@ pub struct StompClient {
 
 impl StompClient {
     /// Creates a client with a CONNECT frame ready to send.
-    pub fn new(client_id: &str) -> Self {
+    pub(crate) fn new(client_id: &str) -> Self {
         let mut client = Self::default();
         Writer::new(&mut client.output, Version::V1_0, "CONNECT")
             .header("accept-version", Version::V1_2.as_str())
@@ -31,7 +31,7 @@ impl StompClient {
 
     /// Sends a message. With a `receipt`, the server answers when it has taken responsibility for
     /// it.
-    pub fn send(&mut self, spec: &SenderSpec, message: &Outgoing, receipt: Option<u64>) {
+    pub(crate) fn send(&mut self, spec: &SenderSpec, message: &Outgoing, receipt: Option<u64>) {
         let key = Some(&*message.key).filter(|key| !key.is_empty());
         let mut frame = self.frame("SEND");
         frame
@@ -48,7 +48,7 @@ impl StompClient {
     }
 
     /// Sends a copy of a delivery, and asks for a receipt.
-    pub fn forward(&mut self, to: &Destination, copy: &Task) {
+    pub(crate) fn forward(&mut self, to: &Destination, copy: &Task) {
         self.frame("SEND")
             .header("destination", to.to_string())
             .header("persistent", "true")
@@ -59,7 +59,7 @@ impl StompClient {
             .end(&copy.body);
     }
 
-    pub fn subscribe(&mut self, spec: &ReceiverSpec) {
+    pub(crate) fn subscribe(&mut self, spec: &ReceiverSpec) {
         self.frame("SUBSCRIBE")
             .header("id", &*spec.client)
             .header("destination", spec.destination.to_string())
@@ -81,23 +81,23 @@ impl StompClient {
     }
 
     /// Sends an ACK or a NACK. `id` is the header `ack` of the MESSAGE.
-    pub fn settle(&mut self, id: &[u8], is_done: bool) {
+    pub(crate) fn settle(&mut self, id: &[u8], is_done: bool) {
         self.frame(if is_done { "ACK" } else { "NACK" })
             .header("id", id)
             .end(b"");
     }
 
     /// What is to be written into the socket.
-    pub fn take_bytes(&mut self) -> Option<Bytes> {
+    pub(crate) fn take_bytes(&mut self) -> Option<Bytes> {
         (!self.output.is_empty()).then(|| std::mem::take(&mut self.output).into())
     }
 
-    pub fn receive(&mut self, bytes: &[u8]) {
+    pub(crate) fn receive(&mut self, bytes: &[u8]) {
         self.input.extend_from_slice(bytes);
     }
 
     /// The next whole frame, or what is wrong with it.
-    pub fn pop(&mut self) -> Result<Option<Frame>, &'static str> {
+    pub(crate) fn pop(&mut self) -> Result<Option<Frame>, &'static str> {
         self.input.drain(..self.splitter.padding(&self.input));
         let Some((head, whole)) = self.splitter.measure(&self.input)? else {
             return Ok(None);

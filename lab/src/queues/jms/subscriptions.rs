@@ -11,22 +11,22 @@ use tabmq_queues::{self as queues, Event, Queues};
 use crate::command::Name;
 
 /// The Lab's name of a receiver's subscription.
-pub fn of_client(client: &str) -> Name {
+pub(crate) fn of_client(client: &str) -> Name {
     Name::of(&[Address::SUBSCRIPTION, client].concat())
 }
 
 /// What a figure calls a queue. A subscription goes by the name of its receiver.
-pub fn subject_of(queue: &str) -> &str {
+pub(crate) fn subject_of(queue: &str) -> &str {
     queue.strip_prefix(Address::SUBSCRIPTION).unwrap_or(queue)
 }
 
 /// The Lab's names of the running server's subscriptions, also of those that have ended.
 #[derive(Clone, Default)]
-pub struct Subscriptions(BTreeMap<queues::Name, Name>);
+pub(crate) struct Subscriptions(BTreeMap<queues::Name, Name>);
 
 impl Subscriptions {
     /// Gives an event's queues the Lab's names.
-    pub fn rename_in_event(&mut self, server: Option<&Queues>, event: &mut Event) {
+    pub(crate) fn rename_in_event(&mut self, server: Option<&Queues>, event: &mut Event) {
         use Event::*;
         let names = match event {
             Routed { queues, .. } => queues.as_mut_slice(),
@@ -50,7 +50,7 @@ impl Subscriptions {
 }
 
 /// Gives the queues in the server's scene the Lab's names, wherever they are named.
-pub fn rename_in_scene(server: &Queues, part: &mut Value) {
+pub(crate) fn rename_in_scene(server: &Queues, part: &mut Value) {
     match part {
         Value::String(name) => {
             if let Some(lab_name) = lab_name_of(server, name) {

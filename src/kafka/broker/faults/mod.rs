@@ -58,7 +58,7 @@ struct DelayedReply {
 
 impl Faults {
     /// Takes the oldest fault for a request that names no topic and no group.
-    pub fn take(&self, key: ApiKey, client_id: &str) -> Option<Fault> {
+    pub(crate) fn take(&self, key: ApiKey, client_id: &str) -> Option<Fault> {
         let host = self.source?;
         let hits = |rule: &&FaultRule| {
             !rule.has_filter() && (host.claim)(rule, &FaultHit::new(client_id, None))
@@ -70,7 +70,12 @@ impl Faults {
     }
 
     /// Applies a request's faults to its reply. `None` while it is delayed.
-    pub fn pass(&mut self, now: Instant, token: ReplyToken, mut reply: Reply) -> Option<Reply> {
+    pub(crate) fn pass(
+        &mut self,
+        now: Instant,
+        token: ReplyToken,
+        mut reply: Reply,
+    ) -> Option<Reply> {
         let Some(InjectedFaults { failures, rest }) = self.served.remove(&token) else {
             return Some(reply);
         };
@@ -97,12 +102,12 @@ impl Faults {
     }
 
     /// True if a fault has hit a request that has no reply yet.
-    pub fn has_hit(&self, token: ReplyToken) -> bool {
+    pub(crate) fn has_hit(&self, token: ReplyToken) -> bool {
         self.served.contains_key(&token)
     }
 
     /// The partitions of a request that have got an error.
-    pub fn failed_partitions(&self, token: ReplyToken) -> Vec<LogId> {
+    pub(crate) fn failed_partitions(&self, token: ReplyToken) -> Vec<LogId> {
         let failures = self
             .served
             .get(&token)
@@ -114,7 +119,7 @@ impl Faults {
     }
 
     /// A delayed reply whose time has come.
-    pub fn pop_due(&mut self, now: Instant) -> Option<(ReplyToken, Reply)> {
+    pub(crate) fn pop_due(&mut self, now: Instant) -> Option<(ReplyToken, Reply)> {
         let index = self.delayed.iter().position(|it| it.due_at <= now)?;
         let DelayedReply { token, reply, .. } = self.delayed.swap_remove(index);
         Some((token, reply))
@@ -122,7 +127,7 @@ impl Faults {
 
     /// Lets the delayed replies leave now. The replies to fetches lose their records, which a reset
     /// has deleted.
-    pub fn end_delays(&mut self, now: Instant) {
+    pub(crate) fn end_delays(&mut self, now: Instant) {
         for DelayedReply { due_at, reply, .. } in &mut self.delayed {
             *due_at = now;
             if let Reply::Response(Response::Fetch(fetch)) = reply {
@@ -135,7 +140,7 @@ impl Faults {
         }
     }
 
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         self.delayed.iter().map(|it| it.due_at).min()
     }
 }

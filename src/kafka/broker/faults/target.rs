@@ -11,7 +11,7 @@ pub(super) struct Topic {
 }
 
 impl Topic {
-    pub fn is(&self, other: &Topic) -> bool {
+    pub(crate) fn is(&self, other: &Topic) -> bool {
         (!self.name.is_empty() && self.name == other.name)
             || (!self.id.is_nil() && self.id == other.id)
     }
@@ -34,7 +34,7 @@ pub(super) struct Target {
 }
 
 impl Target {
-    pub fn log(&self) -> Option<LogId> {
+    pub(crate) fn log(&self) -> Option<LogId> {
         Some(LogId {
             topic_id: TopicId(self.topic.as_ref()?.id),
             partition: PartitionIndex(self.partition?),

@@ -153,7 +153,7 @@ pub(super) struct Commits {
 }
 
 impl Commits {
-    pub fn new(interval: Option<Duration>, request_timeout: Duration) -> Self {
+    pub(crate) fn new(interval: Option<Duration>, request_timeout: Duration) -> Self {
         Self {
             interval,
             request_timeout,
@@ -177,42 +177,42 @@ impl Commits {
     }
 
     /// Adds a partition that is read from now on.
-    pub fn add(&mut self, tp: TopicPartition) {
+    pub(crate) fn add(&mut self, tp: TopicPartition) {
         self.uncommitted.remove(&tp);
         self.partitions.insert(tp, Progress::default());
     }
 
     /// From now on, progress and starts in this topic belong to this id.
-    pub fn follow_topic(&mut self, topic: &TopicName, id: Uuid) {
+    pub(crate) fn follow_topic(&mut self, topic: &TopicName, id: Uuid) {
         if !id.is_nil() {
             self.topic_ids.insert(topic.clone(), id);
         }
     }
 
     /// False if commits are left to the host, or the consumer has no group.
-    pub fn are_automatic(&self) -> bool {
+    pub(crate) fn are_automatic(&self) -> bool {
         self.interval.is_some()
     }
 
     /// True while an open transaction keeps the group's offsets from being known.
-    pub fn are_unstable(&self) -> bool {
+    pub(crate) fn are_unstable(&self) -> bool {
         self.fetch_at.is_some() && self.fetch_error == Some(ErrorCode::UnstableOffsetCommit)
     }
 
     /// True if the host has processed records that an automatic commit has yet to store.
-    pub fn are_behind(&self) -> bool {
+    pub(crate) fn are_behind(&self) -> bool {
         self.are_automatic() && !self.uncommitted.is_empty()
     }
 
     /// The error with which the coordinator keeps refusing commits that are tried again.
-    pub fn retrying(&self) -> Option<ErrorCode> {
+    pub(crate) fn retrying(&self) -> Option<ErrorCode> {
         let is_wanted = self.are_behind() || !self.calls.is_empty() || !self.starts.is_empty();
         self.last_error
             .filter(|error| is_wanted && error.is_retriable())
     }
 
     /// The assigned partitions of a topic, also those that are being revoked.
-    pub fn partitions_of(&self, topic: &TopicName) -> Vec<TopicPartition> {
+    pub(crate) fn partitions_of(&self, topic: &TopicName) -> Vec<TopicPartition> {
         self.partitions
             .keys()
             .filter(|tp| tp.topic == *topic)
@@ -235,7 +235,7 @@ impl Commits {
 
     /// Begins a generation with these new partitions, whose committed offsets are fetched next. Of
     /// the earlier ones only those that are `kept` remain.
-    pub fn assign(
+    pub(crate) fn assign(
         &mut self,
         now: Instant,
         generation: Generation,
@@ -267,13 +267,13 @@ impl Commits {
 
     /// Handles a revocation. What is processed can still be committed. If `all` partitions are
     /// revoked, their committed offsets need not be fetched any more.
-    pub fn revoke(&mut self, all: bool) {
+    pub(crate) fn revoke(&mut self, all: bool) {
         self.fetch_at.take_if(|_| all);
     }
 
     /// The partitions are lost, and nothing can be committed for them. The host's commits fail with
     /// this error.
-    pub fn lose(&mut self, partitions: &[TopicPartition], error: ErrorCode, out: &mut Out) {
+    pub(crate) fn lose(&mut self, partitions: &[TopicPartition], error: ErrorCode, out: &mut Out) {
         for tp in partitions {
             self.partitions.remove(tp);
             self.uncommitted.remove(tp);
@@ -286,7 +286,7 @@ impl Commits {
 
     /// Every record of the partition below `next` is processed; the last one is of this leader
     /// epoch.
-    pub fn processed(&mut self, tp: &TopicPartition, next: i64, leader_epoch: i32) {
+    pub(crate) fn processed(&mut self, tp: &TopicPartition, next: i64, leader_epoch: i32) {
         self.change(tp, &|progress| {
             progress.processed = Some(next);
             progress.leader_epoch = leader_epoch;
@@ -295,7 +295,7 @@ impl Commits {
 
     /// The host has moved the position, to an offset that may not be known yet. The next commit
     /// stores that offset.
-    pub fn moved(&mut self, tp: &TopicPartition, offset: Option<i64>) {
+    pub(crate) fn moved(&mut self, tp: &TopicPartition, offset: Option<i64>) {
         self.change(tp, &|progress| {
             progress.processed = offset;
             progress.leader_epoch = -1;
@@ -303,7 +303,7 @@ impl Commits {
     }
 
     /// The processed offsets that are not committed yet, as the next offset of each partition.
-    pub fn uncommitted(&self) -> impl Iterator<Item = (TopicName, i32, i64)> {
+    pub(crate) fn uncommitted(&self) -> impl Iterator<Item = (TopicName, i32, i64)> {
         let uncommitted = self.uncommitted.iter();
         uncommitted.filter_map(|tp| {
             Some((
@@ -317,7 +317,7 @@ impl Commits {
     /// True while a rebalance, or the end of the consumer, has to wait for commits of the
     /// partitions that `is_selected` selects. `unselected_count` is the number of the other
     /// partitions.
-    pub fn are_awaited(
+    pub(crate) fn are_awaited(
         &self,
         member: &Member,
         unselected_count: usize,
@@ -337,12 +337,18 @@ impl Commits {
     }
 
     /// The next automatic commit is due now.
-    pub fn hurry(&mut self, now: Instant) {
+    pub(crate) fn hurry(&mut self, now: Instant) {
         self.commit_at = Some(now);
     }
 
     /// Fetches the committed offsets and commits, if either is due.
-    pub fn act(&mut self, turn: &mut Turn<'_>, member: &Member, host: HostWork, out: &mut Out) {
+    pub(crate) fn act(
+        &mut self,
+        turn: &mut Turn<'_>,
+        member: &Member,
+        host: HostWork,
+        out: &mut Out,
+    ) {
         self.fetch_if_due(turn, !host.may_commit && member.generation.is_some());
 
         // Committed in the next generation, offsets could overwrite those of the partitions' new
@@ -446,7 +452,7 @@ impl Commits {
 
     /// Takes the response to OffsetFetch. Returns the committed offsets; `None` if they are not
     /// known yet.
-    pub fn on_fetched(
+    pub(crate) fn on_fetched(
         &mut self,
         turn: &mut Turn<'_>,
         tag: Tag,
@@ -498,7 +504,7 @@ impl Commits {
     }
 
     /// Commits the starts that are due. True if there are any.
-    pub fn commit_starts(&mut self, turn: &mut Turn<'_>, member: &Member) -> bool {
+    pub(crate) fn commit_starts(&mut self, turn: &mut Turn<'_>, member: &Member) -> bool {
         // A start must not undo a commit that is still in flight.
         let in_flight: SortedSet<TopicPartition> = self
             .commit
@@ -521,7 +527,7 @@ impl Commits {
     }
 
     /// Commits what the host has finished and the group has not stored.
-    pub fn commit_processed(&mut self, turn: &mut Turn<'_>, member: &Member) {
+    pub(crate) fn commit_processed(&mut self, turn: &mut Turn<'_>, member: &Member) {
         let offsets = self
             .uncommitted()
             .map(|(topic, partition, next)| (topic, partition, next, None));
@@ -610,7 +616,7 @@ impl Commits {
     }
 
     /// Takes the response to OffsetCommit.
-    pub fn on_committed(
+    pub(crate) fn on_committed(
         &mut self,
         turn: &mut Turn<'_>,
         tag: Tag,
@@ -761,7 +767,7 @@ impl Commits {
     }
 
     /// Commits offsets for a call of the host.
-    pub fn call(
+    pub(crate) fn call(
         &mut self,
         now: Instant,
         member: &Member,
@@ -799,14 +805,14 @@ impl Commits {
     }
 
     /// Answers all calls of the host with this error.
-    pub fn fail_calls(&mut self, error: &ClientError, out: &mut Out) {
+    pub(crate) fn fail_calls(&mut self, error: &ClientError, out: &mut Out) {
         for call in self.calls.drain(..) {
             out.reply(call.id, Err(error.clone()));
         }
     }
 
     /// When `act` is to be called next. `connected` is true while the coordinator is known.
-    pub fn next_deadline(&self, now: Instant, connected: bool) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self, now: Instant, connected: bool) -> Option<Instant> {
         let fetch = self
             .fetch_at
             .filter(|at| self.fetch.is_none() && connected && *at > now);

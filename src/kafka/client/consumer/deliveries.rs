@@ -60,7 +60,7 @@ pub(super) struct Deliveries {
 }
 
 impl Deliveries {
-    pub fn new(records_max: Option<usize>, max_poll_interval: Duration) -> Self {
+    pub(crate) fn new(records_max: Option<usize>, max_poll_interval: Duration) -> Self {
         let records_max = records_max.unwrap_or(usize::MAX).max(1);
         Self {
             demand: Demand {
@@ -76,7 +76,13 @@ impl Deliveries {
     }
 
     /// Takes a poll of the host. An earlier one ends without batches.
-    pub fn poll(&mut self, call: CallId, batches_max: usize, deadline: Instant, out: &mut Out) {
+    pub(crate) fn poll(
+        &mut self,
+        call: CallId,
+        batches_max: usize,
+        deadline: Instant,
+        out: &mut Out,
+    ) {
         self.end_poll(out);
         self.poll = Some(Poll {
             call,
@@ -86,14 +92,14 @@ impl Deliveries {
     }
 
     /// Answers the poll without batches.
-    pub fn end_poll(&mut self, out: &mut Out) {
+    pub(crate) fn end_poll(&mut self, out: &mut Out) {
         if let Some(poll) = self.poll.take() {
             out.reply(poll.call, Ok(ConsumerReply::Batches(Vec::new())));
         }
     }
 
     /// Hands out fetched batches, if the host polls for them.
-    pub fn hand_out(&mut self, now: Instant, fetcher: &mut Fetcher, out: &mut Out) {
+    pub(crate) fn hand_out(&mut self, now: Instant, fetcher: &mut Fetcher, out: &mut Out) {
         let Some(poll) = &self.poll else { return };
         self.postponed.retain(|_, until| *until > now);
         fetcher.make_room(now);
@@ -129,19 +135,24 @@ impl Deliveries {
 
     /// Hands out no further batch of a partition before `until`, unless the host's batch of it is
     /// stale.
-    pub fn postpone(&mut self, tp: &TopicPartition, until: Instant) {
+    pub(crate) fn postpone(&mut self, tp: &TopicPartition, until: Instant) {
         if self.batches.get(tp).is_some_and(|batch| !batch.is_stale) {
             self.postponed.insert(tp.clone(), until);
         }
     }
 
-    pub fn is_postponed(&self, tp: &TopicPartition) -> bool {
+    pub(crate) fn is_postponed(&self, tp: &TopicPartition) -> bool {
         self.postponed.contains_key(tp)
     }
 
     /// Takes the host's report of progress in its batch of a partition, and returns what it has
     /// finished.
-    pub fn progress(&mut self, now: Instant, tp: &TopicPartition, next: i64) -> Option<Finished> {
+    pub(crate) fn progress(
+        &mut self,
+        now: Instant,
+        tp: &TopicPartition,
+        next: i64,
+    ) -> Option<Finished> {
         let batch = self.batches.get_mut(tp)?;
         batch.since = now;
         batch.finished(next).filter(|finished| !finished.is_nothing)
@@ -149,7 +160,7 @@ impl Deliveries {
 
     /// The host gives back its batch of this partition. Returns what it has finished. An offset
     /// outside of the batch does not count, and the host still has the batch.
-    pub fn give_back(&mut self, tp: &TopicPartition, next: i64) -> Option<Finished> {
+    pub(crate) fn give_back(&mut self, tp: &TopicPartition, next: i64) -> Option<Finished> {
         let batch = self.batches.get(tp)?;
         let finished = batch.finished(next);
         if batch.is_stale || finished.is_some() {
@@ -159,7 +170,7 @@ impl Deliveries {
     }
 
     /// Marks the host's batch of a partition as stale, and cancels the partition's pause.
-    pub fn ignore(&mut self, tp: &TopicPartition) {
+    pub(crate) fn ignore(&mut self, tp: &TopicPartition) {
         self.postponed.remove(tp);
         if let Some(batch) = self.batches.get_mut(tp) {
             batch.is_stale = true;
@@ -167,7 +178,7 @@ impl Deliveries {
     }
 
     /// Like `ignore`, for all partitions but the `kept` ones.
-    pub fn ignore_others(&mut self, kept: impl Fn(&TopicPartition) -> bool) {
+    pub(crate) fn ignore_others(&mut self, kept: impl Fn(&TopicPartition) -> bool) {
         self.postponed.retain(|tp, _| kept(tp));
         for (tp, batch) in &mut self.batches {
             batch.is_stale |= !kept(tp);
@@ -175,13 +186,13 @@ impl Deliveries {
     }
 
     /// True while the host works on a batch of these partitions.
-    pub fn is_busy_with(&self, of: impl Fn(&TopicPartition) -> bool) -> bool {
+    pub(crate) fn is_busy_with(&self, of: impl Fn(&TopicPartition) -> bool) -> bool {
         self.batches.keys().any(of)
     }
 
     /// Among the partitions that `of` accepts, the one whose batch the host has had longest. Stale
     /// batches are left out.
-    pub fn counted(&self, of: impl Fn(&TopicPartition) -> bool) -> Option<&TopicPartition> {
+    pub(crate) fn counted(&self, of: impl Fn(&TopicPartition) -> bool) -> Option<&TopicPartition> {
         let counted = self
             .batches
             .iter()
@@ -192,7 +203,7 @@ impl Deliveries {
     }
 
     /// True while the host has any batch for longer than `max_poll_interval`.
-    pub fn are_overdue(&self, now: Instant) -> bool {
+    pub(crate) fn are_overdue(&self, now: Instant) -> bool {
         self.overdue_at().is_some_and(|at| at <= now)
     }
 
@@ -204,7 +215,7 @@ impl Deliveries {
     }
 
     /// The time at which the poll ends, a pause ends for it, or the first batch is overdue.
-    pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let poll = self.poll.as_ref().map(|poll| poll.deadline);
         let retry = poll.and(self.postponed.values().min().copied());
         earliest(

@@ -76,7 +76,7 @@ struct Wait {
 }
 
 impl Notices {
-    pub fn push(&mut self, notice: ConsumerNotice) {
+    pub(crate) fn push(&mut self, notice: ConsumerNotice) {
         if self.ready.len() < NOTICES_MAX {
             self.ready.push(notice);
         }

@@ -38,16 +38,16 @@ pub(super) struct StartCommits {
 }
 
 impl StartCommits {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.starts.is_empty()
     }
 
-    pub fn contains(&self, tp: &TopicPartition) -> bool {
+    pub(crate) fn contains(&self, tp: &TopicPartition) -> bool {
         self.starts.contains_key(tp)
     }
 
     /// Adds the start of a partition for which the group is known to have no offset.
-    pub fn store(&mut self, tp: TopicPartition, offset: i64) {
+    pub(crate) fn store(&mut self, tp: TopicPartition, offset: i64) {
         self.starts.insert(
             tp,
             Start {
@@ -59,7 +59,7 @@ impl StartCommits {
     }
 
     /// Adds a start that is committed only if the group has no offset for the partition.
-    pub fn offer(&mut self, tp: TopicPartition, offset: i64) {
+    pub(crate) fn offer(&mut self, tp: TopicPartition, offset: i64) {
         self.starts.entry(tp).or_insert(Start {
             offset,
             state: State::Unchecked,
@@ -67,22 +67,22 @@ impl StartCommits {
         });
     }
 
-    pub fn remove(&mut self, tp: &TopicPartition) {
+    pub(crate) fn remove(&mut self, tp: &TopicPartition) {
         self.starts.remove(tp);
     }
 
-    pub fn retain(&mut self, kept: &dyn Fn(&TopicPartition) -> bool) {
+    pub(crate) fn retain(&mut self, kept: &dyn Fn(&TopicPartition) -> bool) {
         self.starts.retain(|tp, _| kept(tp));
     }
 
     /// True if an OffsetFetch has to precede a commit that is due.
-    pub fn need_check(&self, now: Instant) -> bool {
+    pub(crate) fn need_check(&self, now: Instant) -> bool {
         self.next_deadline(now).is_none()
             && self.starts.values().any(|start| start.state != State::Due)
     }
 
     /// Returns the partitions for the next OffsetFetch.
-    pub fn begin_check(&mut self) -> Vec<TopicPartition> {
+    pub(crate) fn begin_check(&mut self) -> Vec<TopicPartition> {
         let mut asked = Vec::new();
         for (tp, start) in self
             .starts
@@ -97,7 +97,7 @@ impl StartCommits {
 
     /// Makes the checked starts due. The caller has removed the partitions for which OffsetFetch
     /// found an offset.
-    pub fn end_check(&mut self) {
+    pub(crate) fn end_check(&mut self) {
         for start in self
             .starts
             .values_mut()
@@ -108,14 +108,14 @@ impl StartCommits {
     }
 
     /// Holds the partition's start back until a later OffsetFetch has found no offset for it.
-    pub fn check_again(&mut self, tp: &TopicPartition) {
+    pub(crate) fn check_again(&mut self, tp: &TopicPartition) {
         if let Some(start) = self.starts.get_mut(tp) {
             start.state = State::Unchecked;
         }
     }
 
     /// The starts to commit now.
-    pub fn due(&self, now: Instant) -> impl Iterator<Item = (&TopicPartition, i64)> {
+    pub(crate) fn due(&self, now: Instant) -> impl Iterator<Item = (&TopicPartition, i64)> {
         let may_try = self.next_deadline(now).is_none();
         let due = self
             .starts
@@ -126,7 +126,7 @@ impl StartCommits {
 
     /// Counts a refusal by a coordinator that doesn't know this partition, and drops the start
     /// after too many.
-    pub fn refused(&mut self, tp: &TopicPartition) {
+    pub(crate) fn refused(&mut self, tp: &TopicPartition) {
         let Some(start) = self.starts.get_mut(tp) else {
             return;
         };
@@ -138,14 +138,14 @@ impl StartCommits {
 
     /// Schedules another attempt after a failed commit. Another member may commit meanwhile, so the
     /// starts are checked again first.
-    pub fn failed(&mut self, now: Instant) {
+    pub(crate) fn failed(&mut self, now: Instant) {
         self.retry_at = Some(now + RETRY);
         for start in self.starts.values_mut() {
             start.state = State::Unchecked;
         }
     }
 
-    pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         self.retry_at.filter(|at| *at > now)
     }
 }

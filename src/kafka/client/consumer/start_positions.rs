@@ -51,19 +51,19 @@ struct SeenTopic {
 }
 
 impl StartPositions {
-    pub fn topic_id(&self, topic: &TopicName) -> Option<Uuid> {
+    pub(crate) fn topic_id(&self, topic: &TopicName) -> Option<Uuid> {
         self.topics.get(topic).map(|seen| seen.id)
     }
 
     /// Forgets a start at or below an offset that the group has committed.
-    pub fn committed(&mut self, tp: &TopicPartition, offset: i64) {
+    pub(crate) fn committed(&mut self, tp: &TopicPartition, offset: i64) {
         if self.chosen.get(tp).is_some_and(|start| *start <= offset) {
             self.chosen.remove(tp);
         }
     }
 
     /// Replaces the start with the offset of the host's seek. `LATEST` and `EARLIEST` remove it.
-    pub fn sought(&mut self, tp: &TopicPartition, offset: i64) {
+    pub(crate) fn sought(&mut self, tp: &TopicPartition, offset: i64) {
         self.chosen.remove(tp);
         if offset >= 0 {
             self.chosen.insert(tp.clone(), offset);

@@ -74,7 +74,7 @@ pub(super) struct Identity {
 }
 
 impl Identity {
-    pub fn new(transactional_id: Option<String>, request_timeout: Duration) -> Self {
+    pub(crate) fn new(transactional_id: Option<String>, request_timeout: Duration) -> Self {
         let coordinator = |id| Coordinator::new(KeyType::Transaction, id, request_timeout);
         Self {
             coordinator: transactional_id.clone().map(coordinator),
@@ -99,11 +99,11 @@ impl Identity {
     }
 
     /// The id and epoch for the next batch; `None` while `act` has work left.
-    pub fn producer(&self) -> Option<(ProducerId, ProducerEpoch)> {
+    pub(crate) fn producer(&self) -> Option<(ProducerId, ProducerEpoch)> {
         (self.phase == Phase::Ready).then_some((ProducerId(self.id), ProducerEpoch(self.epoch)))
     }
 
-    pub fn set_writes(&mut self, writes: Writes) {
+    pub(crate) fn set_writes(&mut self, writes: Writes) {
         self.uses_transactions = matches!(writes, Writes::InTransactions(_));
         match writes {
             Writes::InTransactions(timeout) => {
@@ -115,14 +115,14 @@ impl Identity {
     }
 
     /// The transactional id, if batches belong to a transaction.
-    pub fn transaction(&self) -> Option<&TransactionalId> {
+    pub(crate) fn transaction(&self) -> Option<&TransactionalId> {
         self.transactional_id
             .as_ref()
             .filter(|_| self.uses_transactions)
     }
 
     /// The producer id, epoch and sequence number of a partition's next batch.
-    pub fn number_batch(
+    pub(crate) fn number_batch(
         &mut self,
         topic_partition: &(TopicName, i32),
         base_offset: Offset,
@@ -142,7 +142,7 @@ impl Identity {
     }
 
     /// Adds the transactional id to an error that denies access to it.
-    pub fn name_in(&self, error: ClientError) -> ClientError {
+    pub(crate) fn name_in(&self, error: ClientError) -> ClientError {
         match &self.coordinator {
             Some(coordinator)
                 if error.code() == Some(ErrorCode::TransactionalIdAuthorizationFailed) =>
@@ -154,13 +154,13 @@ impl Identity {
     }
 
     /// The newest version of Produce to use.
-    pub fn produce_version(&self) -> i16 {
+    pub(crate) fn produce_version(&self) -> i16 {
         self.protocol.version_max(ApiKey::Produce)
     }
 
     /// Announces writes to this partition. `producer` returns `None` until the partition is added
     /// to the transaction.
-    pub fn writes_to(&mut self, topic: &TopicName, partition: i32) {
+    pub(crate) fn writes_to(&mut self, topic: &TopicName, partition: i32) {
         if self.phase != Phase::Ready || self.transaction().is_none() {
             return;
         }
@@ -172,7 +172,7 @@ impl Identity {
     }
 
     /// Begins to end the open transaction, if there is one.
-    pub fn end(&mut self, commit: bool) {
+    pub(crate) fn end(&mut self, commit: bool) {
         if std::mem::take(&mut self.is_open) {
             self.added = SortedSet::new();
             self.phase = Phase::Ending {
@@ -184,7 +184,12 @@ impl Identity {
     }
 
     /// Begins to commit offsets of a group, and then the transaction. There must be a `producer`.
-    pub fn commit_with(&mut self, group: String, topic: &TopicName, offsets: &[(i32, Offset)]) {
+    pub(crate) fn commit_with(
+        &mut self,
+        group: String,
+        topic: &TopicName,
+        offsets: &[(i32, Offset)],
+    ) {
         if self
             .group_coordinator
             .as_ref()
@@ -225,7 +230,7 @@ impl Identity {
     }
 
     /// Sends the request that is due.
-    pub fn act(&mut self, now: Instant, net: &mut Net) {
+    pub(crate) fn act(&mut self, now: Instant, net: &mut Net) {
         if self.in_flight.is_some() || self.send_at > now {
             return;
         }
@@ -281,7 +286,7 @@ impl Identity {
 
     /// Takes a response that no read or append waits for. Returns its error if a retry would not
     /// help.
-    pub fn on_response(
+    pub(crate) fn on_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -373,7 +378,7 @@ impl Identity {
     }
 
     /// When `act` has something to do, while there is no `producer`.
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         match if self.phase == Phase::SendingOffsets {
             &self.group_coordinator
         } else {

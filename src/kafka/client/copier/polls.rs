@@ -26,7 +26,7 @@ pub(super) struct Polls {
 
 impl Polls {
     /// Begins a call that waits for records at `offsets`, which has an offset for each partition.
-    pub fn begin(
+    pub(crate) fn begin(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -83,7 +83,7 @@ impl Polls {
     }
 
     /// Returns false if this is the result of another request.
-    pub fn on_result(
+    pub(crate) fn on_result(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -110,7 +110,7 @@ impl Polls {
     }
 
     /// The calls to answer now.
-    pub fn finished(&mut self, now: Instant) -> Vec<CallId> {
+    pub(crate) fn finished(&mut self, now: Instant) -> Vec<CallId> {
         if self.ends_at <= now {
             self.end_all()
         } else {
@@ -118,11 +118,11 @@ impl Polls {
         }
     }
 
-    pub fn end_all(&mut self) -> Vec<CallId> {
+    pub(crate) fn end_all(&mut self) -> Vec<CallId> {
         std::mem::take(&mut self.calls)
     }
 
-    pub fn next_deadline(&self) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         (!self.calls.is_empty()).then_some(self.ends_at)
     }
 }

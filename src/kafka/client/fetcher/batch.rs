@@ -7,7 +7,7 @@ use tabmq_protocol::records::{Record, RecordHeader};
 
 /// A share consumer decodes no further batch ahead of the host while its decoded records take this
 /// much memory. A small response may hold gigabytes when it is decompressed.
-pub const DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;
+pub(crate) const DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Records of one partition, in order.
 #[derive(Debug, Clone, PartialEq)]
@@ -47,7 +47,7 @@ impl FetchedBatch {
 }
 
 /// About how much memory decoded records take.
-pub fn memory_bytes(records: &[Record]) -> usize {
+pub(crate) fn memory_bytes(records: &[Record]) -> usize {
     records.iter().map(record_bytes).sum()
 }
 

@@ -71,7 +71,7 @@ pub(super) struct UndecodableBatch {
 
 impl Fetched {
     /// Finds the batches in the answer to a fetch at the offset `from`.
-    pub fn new(
+    pub(crate) fn new(
         bytes: &Bytes,
         from: i64,
         aborted: Vec<AbortedTransaction>,
@@ -108,18 +108,18 @@ impl Fetched {
 }
 
 impl Buffer {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.decoded.records.is_empty() && self.fetches.is_empty()
     }
 
     /// The number of fetches that it holds records of. A fetch that is decoded in part counts
     /// twice.
-    pub fn depth(&self) -> usize {
+    pub(crate) fn depth(&self) -> usize {
         usize::from(!self.decoded.records.is_empty()) + self.fetches.len()
     }
 
     /// About how much memory it takes.
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.decoded.bytes
             + self
                 .fetches
@@ -129,12 +129,12 @@ impl Buffer {
     }
 
     /// The offset at which it begins. `None` if it is empty.
-    pub fn first_offset(&self) -> Option<i64> {
+    pub(crate) fn first_offset(&self) -> Option<i64> {
         let decoded = self.decoded.records.front().map(|record| record.offset.0);
         decoded.or(self.fetches.front().map(|fetched| fetched.from))
     }
 
-    pub fn push(&mut self, fetched: Fetched) {
+    pub(crate) fn push(&mut self, fetched: Fetched) {
         if !fetched.batches.is_empty() {
             self.fetches.push_back(fetched);
         }
@@ -142,7 +142,7 @@ impl Buffer {
 
     /// Decodes the next batches until their records reach the limit, unless decoded records are
     /// left. A broken batch is dropped, with everything after it.
-    pub fn decode(&mut self, limit: BatchLimit) -> Result<(), UndecodableBatch> {
+    pub(crate) fn decode(&mut self, limit: BatchLimit) -> Result<(), UndecodableBatch> {
         while self.decoded.records.is_empty()
             && let Some(mut fetched) = self.fetches.pop_front()
         {
@@ -163,7 +163,7 @@ impl Buffer {
     }
 
     /// Copies the first decoded records for the host. `None` if there are none.
-    pub fn batch(&self, tp: &TopicPartition, limit: BatchLimit) -> Option<FetchedBatch> {
+    pub(crate) fn batch(&self, tp: &TopicPartition, limit: BatchLimit) -> Option<FetchedBatch> {
         let Decoded {
             records,
             leader_epoch,
@@ -185,7 +185,7 @@ impl Buffer {
     }
 
     /// Drops the records below `next`, which the host has finished. Returns their number.
-    pub fn finish(&mut self, next: i64) -> usize {
+    pub(crate) fn finish(&mut self, next: i64) -> usize {
         let finished = self
             .decoded
             .records
@@ -202,7 +202,7 @@ impl Buffer {
 
     /// Keeps only the first decoded records, up to `bytes_max` of memory. Returns the first offset
     /// that it has dropped.
-    pub fn trim(&mut self, bytes_max: usize) -> Option<i64> {
+    pub(crate) fn trim(&mut self, bytes_max: usize) -> Option<i64> {
         let kept_count = self.decoded.count_within(BatchLimit {
             records: usize::MAX,
             bytes: bytes_max,

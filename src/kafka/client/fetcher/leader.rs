@@ -48,13 +48,13 @@ pub(super) struct Leader {
 
 impl Leader {
     /// True if it has partitions to fetch, and no fetch in flight.
-    pub fn wants_to_fetch(&self) -> bool {
+    pub(crate) fn wants_to_fetch(&self) -> bool {
         self.fetching.is_none() && !self.session.is_empty()
     }
 
     /// Sends the session's next request, for at most `room` bytes. The broker exceeds that only for
     /// its first batch.
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         now: Instant,
         net: &mut Net,

@@ -56,7 +56,7 @@ impl Fetcher {
 
     /// Makes room for a fetch that has waited too long. Call it only while the host asks for
     /// records: a host that is busy would not use them.
-    pub fn make_room(&mut self, now: Instant) {
+    pub(crate) fn make_room(&mut self, now: Instant) {
         if self
             .starved_since
             .take_if(|since| *since + TRIM_AFTER <= now)

@@ -33,10 +33,12 @@ use pauses::Pauses;
 use positions::{Position, Positions};
 use starts::OffsetLookups;
 
-pub use batch::{DECODED_BYTES_MAX, FetchedBatch, memory_bytes};
-pub use options::{Demand, FetchOptions};
-pub use positions::Unlocated;
-pub use starts::{ChooseStart, EARLIEST, LATEST, Located};
+pub use batch::FetchedBatch;
+pub(crate) use batch::{DECODED_BYTES_MAX, memory_bytes};
+pub(crate) use options::{Demand, FetchOptions};
+pub(crate) use positions::Unlocated;
+pub(crate) use starts::{ChooseStart, Located};
+pub use starts::{EARLIEST, LATEST};
 
 /// The most fetches of a partition that are buffered: the one that the host works on, and two
 /// ahead.
@@ -51,7 +53,7 @@ const ERROR_MEMORY: Duration = Duration::from_secs(2);
 
 /// The reading side of a consumer.
 #[derive(Debug, Clone)]
-pub struct Fetcher {
+pub(crate) struct Fetcher {
     options: FetchOptions,
     positions: Positions,
     /// The last number used in `Position::revision`.
@@ -73,7 +75,7 @@ pub struct Fetcher {
 
 impl Fetcher {
     /// A fetcher that reads nothing yet.
-    pub fn new(options: FetchOptions) -> Self {
+    pub(crate) fn new(options: FetchOptions) -> Self {
         Self {
             options,
             positions: Positions::default(),
@@ -89,14 +91,14 @@ impl Fetcher {
     }
 
     /// Begins to read a partition. It is fetched as soon as its start offset is known.
-    pub fn add(&mut self, tp: TopicPartition) {
+    pub(crate) fn add(&mut self, tp: TopicPartition) {
         self.remove(&tp);
         let revision = self.next_revision();
         self.positions.add(tp, revision);
     }
 
     /// Stops reading a partition, and drops its buffered records.
-    pub fn remove(&mut self, tp: &TopicPartition) {
+    pub(crate) fn remove(&mut self, tp: &TopicPartition) {
         let leader = self
             .positions
             .remove(tp)
@@ -113,34 +115,34 @@ impl Fetcher {
     }
 
     /// True while this partition is read.
-    pub fn reads(&self, tp: &TopicPartition) -> bool {
+    pub(crate) fn reads(&self, tp: &TopicPartition) -> bool {
         self.positions.all().contains_key(tp)
     }
 
     /// The offset below which all records of a partition are finished. `None` until it is known.
-    pub fn position(&self, tp: &TopicPartition) -> Option<i64> {
+    pub(crate) fn position(&self, tp: &TopicPartition) -> Option<i64> {
         let position = self.positions.all().get(tp)?;
         position.buffer.first_offset().or(position.fetch_at)
     }
 
     /// The partitions that are read.
-    pub fn partitions(&self) -> impl ExactSizeIterator<Item = &TopicPartition> {
+    pub(crate) fn partitions(&self) -> impl ExactSizeIterator<Item = &TopicPartition> {
         self.positions.all().keys()
     }
 
     /// The number of partitions that have an offset to read from.
-    pub fn located(&self) -> usize {
+    pub(crate) fn located(&self) -> usize {
         self.positions.located()
     }
 
     /// True if any partition has fetched records that the host has not finished.
-    pub fn has_records(&self) -> bool {
+    pub(crate) fn has_records(&self) -> bool {
         self.positions.count_with_records() > 0
     }
 
     /// Pauses or resumes partitions, even those that are not being read. An empty list means the
     /// whole topic.
-    pub fn set_paused(&mut self, topic: &TopicName, partitions: &[i32], is_paused: bool) {
+    pub(crate) fn set_paused(&mut self, topic: &TopicName, partitions: &[i32], is_paused: bool) {
         match is_paused {
             true => self.pauses.pause(topic, partitions),
             false => self.pauses.resume(topic, partitions),
@@ -156,12 +158,12 @@ impl Fetcher {
     }
 
     /// True while the host has paused the partition.
-    pub fn is_paused(&self, tp: &TopicPartition) -> bool {
+    pub(crate) fn is_paused(&self, tp: &TopicPartition) -> bool {
         self.pauses.contains(tp)
     }
 
     /// A partition that exists and is not paused, but has no leader that answers.
-    pub fn without_leader(&self, net: &Net) -> Option<&TopicPartition> {
+    pub(crate) fn without_leader(&self, net: &Net) -> Option<&TopicPartition> {
         self.partitions().find(|tp| {
             let exists = net
                 .topic(&tp.topic)
@@ -178,14 +180,14 @@ impl Fetcher {
     }
 
     /// True until the offset of each seek to the start or the end is known.
-    pub fn is_seeking(&self) -> bool {
+    pub(crate) fn is_seeking(&self) -> bool {
         self.positions
             .without_offset()
             .any(|(_, position)| matches!(position.unlocated, Unlocated::Sought(_)))
     }
 
     /// A partition whose fetches keep failing with a retriable error, and that error.
-    pub fn retrying(&self, now: Instant) -> Option<(&TopicPartition, ErrorCode)> {
+    pub(crate) fn retrying(&self, now: Instant) -> Option<(&TopicPartition, ErrorCode)> {
         self.positions.all().iter().find_map(|(tp, position)| {
             // A fetch session leaves out a partition without news, so its success may pass unseen.
             let (error, at) = position.last_error?;
@@ -195,7 +197,7 @@ impl Fetcher {
 
     /// A partition whose next records are behind an open transaction, with the offset at which that
     /// begins.
-    pub fn behind_transaction(&self) -> Option<(&TopicPartition, i64)> {
+    pub(crate) fn behind_transaction(&self) -> Option<(&TopicPartition, i64)> {
         self.positions.all().iter().find_map(|(tp, position)| {
             let waits = position.is_behind_transaction
                 && position.buffer.is_empty()
@@ -205,18 +207,18 @@ impl Fetcher {
     }
 
     /// Looks up the offsets of partitions that have none.
-    pub fn look_up_starts(&mut self, now: Instant, net: &mut Net, choose: ChooseStart<'_>) {
+    pub(crate) fn look_up_starts(&mut self, now: Instant, net: &mut Net, choose: ChooseStart<'_>) {
         self.starts
             .look_up(now, net, &mut self.positions, choose, &self.options);
     }
 
     /// Makes the next `look_up_starts` look for partitions without an offset.
-    pub fn starts_are_due(&mut self, now: Instant) {
+    pub(crate) fn starts_are_due(&mut self, now: Instant) {
         self.starts.due_at = Some(now);
     }
 
     /// Takes the response to a lookup.
-    pub fn on_starts(
+    pub(crate) fn on_starts(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -228,18 +230,18 @@ impl Fetcher {
     }
 
     /// Takes the results of the lookups.
-    pub fn take_located(&mut self) -> Vec<Located> {
+    pub(crate) fn take_located(&mut self) -> Vec<Located> {
         std::mem::take(&mut self.starts.located)
     }
 
     /// Takes an error for each partition that could not be read.
-    pub fn take_failures(&mut self) -> Vec<ClientError> {
+    pub(crate) fn take_failures(&mut self) -> Vec<ClientError> {
         std::mem::take(&mut self.failures)
     }
 
     /// Reads a newly assigned partition from its committed offset, unless the host has sought
     /// another one.
-    pub fn start_at(&mut self, tp: &TopicPartition, committed: i64) {
+    pub(crate) fn start_at(&mut self, tp: &TopicPartition, committed: i64) {
         self.positions.change(tp, |position| {
             if position.unlocated == Unlocated::Assigned {
                 position.fetch_at.get_or_insert(committed);
@@ -249,7 +251,7 @@ impl Fetcher {
 
     /// Moves the position of a partition to an offset, `LATEST` or `EARLIEST`. False if the
     /// partition is not read.
-    pub fn seek(&mut self, now: Instant, tp: &TopicPartition, offset: i64) -> bool {
+    pub(crate) fn seek(&mut self, now: Instant, tp: &TopicPartition, offset: i64) -> bool {
         let revision = self.next_revision();
         let is_read = self
             .positions
@@ -262,7 +264,7 @@ impl Fetcher {
     }
 
     /// Drops what is buffered of a partition, and fetches from `next` again.
-    pub fn read_again(&mut self, tp: &TopicPartition, next: i64) {
+    pub(crate) fn read_again(&mut self, tp: &TopicPartition, next: i64) {
         let revision = self.next_revision();
         self.positions.change(tp, |position| {
             if position.fetch_at.is_some() {
@@ -273,7 +275,7 @@ impl Fetcher {
     }
 
     /// Frees the memory of all buffers.
-    pub fn drop_records(&mut self) {
+    pub(crate) fn drop_records(&mut self) {
         for tp in Vec::from_iter(self.positions.with_records().map(|(tp, _)| tp.clone())) {
             if let Some(next) = self.position(&tp) {
                 self.read_again(&tp, next);
@@ -288,7 +290,7 @@ impl Fetcher {
 
     /// Copies a batch for the host, from the partition that is next among those that are not paused
     /// and `is_free`.
-    pub fn next_batch(
+    pub(crate) fn next_batch(
         &mut self,
         now: Instant,
         demand: Demand,
@@ -344,7 +346,7 @@ impl Fetcher {
     }
 
     /// Drops a partition's records below `next`, which the host has finished.
-    pub fn finish(&mut self, tp: &TopicPartition, next: i64) {
+    pub(crate) fn finish(&mut self, tp: &TopicPartition, next: i64) {
         self.positions.change(tp, |position| {
             position.finished = position.buffer.finish(next);
             // The buffer may have been trimmed while the host had the records.
@@ -353,7 +355,7 @@ impl Fetcher {
     }
 
     /// Sends a fetch to each leader that has none in flight, if there is room.
-    pub fn fetch(&mut self, now: Instant, net: &mut Net) {
+    pub(crate) fn fetch(&mut self, now: Instant, net: &mut Net) {
         if self
             .planned_metadata_version
             .replace(net.metadata_version())
@@ -427,7 +429,7 @@ impl Fetcher {
 
     /// Buffers the records in the response to a fetch. If the whole fetch has failed, its
     /// partitions pause.
-    pub fn on_fetched(
+    pub(crate) fn on_fetched(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -538,7 +540,7 @@ impl Fetcher {
 
     /// The time at which the next fetch or lookup is due. One that is due but not sent waits for
     /// the group's committed offsets or for metadata, whose arrival starts the next turn.
-    pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let trim_at = self.starved_since.map(|since| since + TRIM_AFTER);
         let due = [self.starts.due_at, trim_at]
             .into_iter()
@@ -615,6 +617,6 @@ fn buffer_records(
 }
 
 /// The error for a batch that can't be decoded.
-pub fn unreadable(error: &BatchError) -> ClientError {
+pub(crate) fn unreadable(error: &BatchError) -> ClientError {
     ClientError::of(FailureKind::Protocol(error.code()), error.coded())
 }

@@ -4,7 +4,7 @@ use tabmq_base::time::Duration;
 
 /// How to fetch.
 #[derive(Debug, Clone)]
-pub struct FetchOptions {
+pub(crate) struct FetchOptions {
     /// `fetch.min.bytes`.
     pub min_bytes: i32,
     /// `fetch.max.bytes`.
@@ -28,7 +28,7 @@ impl FetchOptions {
 
 /// How the host takes batches.
 #[derive(Debug, Clone, Copy)]
-pub struct Demand {
+pub(crate) struct Demand {
     /// `max.poll.records`.
     pub records_max: usize,
     /// How many batches it works on at a time. They share their memory.

@@ -6,7 +6,7 @@ use tabmq_base::types::{TopicName, TopicPartition};
 
 /// The topics and partitions that the host has paused.
 #[derive(Debug, Clone, Default)]
-pub struct Pauses {
+pub(crate) struct Pauses {
     topics: SortedSet<TopicName>,
     partitions: SortedSet<TopicPartition>,
     /// Resumed partitions of paused topics.
@@ -15,7 +15,7 @@ pub struct Pauses {
 
 impl Pauses {
     /// Pauses these partitions, or the whole topic if the list is empty.
-    pub fn pause(&mut self, topic: &TopicName, partitions: &[i32]) {
+    pub(crate) fn pause(&mut self, topic: &TopicName, partitions: &[i32]) {
         if partitions.is_empty() {
             self.topics.insert(topic.clone());
             self.resumed.retain(|tp| tp.topic != *topic);
@@ -28,7 +28,7 @@ impl Pauses {
     }
 
     /// Resumes these partitions, or the whole topic if the list is empty.
-    pub fn resume(&mut self, topic: &TopicName, partitions: &[i32]) {
+    pub(crate) fn resume(&mut self, topic: &TopicName, partitions: &[i32]) {
         if partitions.is_empty() {
             self.topics.remove(topic);
             self.partitions.retain(|tp| tp.topic != *topic);
@@ -44,7 +44,7 @@ impl Pauses {
     }
 
     /// True while the partition is paused.
-    pub fn contains(&self, tp: &TopicPartition) -> bool {
+    pub(crate) fn contains(&self, tp: &TopicPartition) -> bool {
         self.partitions.contains(tp)
             || (self.topics.contains(&tp.topic) && !self.resumed.contains(tp))
     }

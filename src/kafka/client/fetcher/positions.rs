@@ -23,41 +23,41 @@ pub(super) struct Positions {
 }
 
 impl Positions {
-    pub fn all(&self) -> &SortedMap<TopicPartition, Position> {
+    pub(crate) fn all(&self) -> &SortedMap<TopicPartition, Position> {
         &self.all
     }
 
     /// The partitions that have records for the host. The one that was served longest ago comes
     /// first.
-    pub fn with_records(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
+    pub(crate) fn with_records(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
         self.with_records
             .iter()
             .filter_map(|(_, tp)| self.all.get_key_value(tp))
     }
 
     /// The number of partitions that have records for the host.
-    pub fn count_with_records(&self) -> usize {
+    pub(crate) fn count_with_records(&self) -> usize {
         self.with_records.len()
     }
 
-    pub fn buffered_bytes(&self) -> usize {
+    pub(crate) fn buffered_bytes(&self) -> usize {
         self.buffered_bytes
     }
 
     /// The partitions whose offset to read from is not known yet.
-    pub fn without_offset(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
+    pub(crate) fn without_offset(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
         self.without_offset
             .iter()
             .filter_map(|tp| self.all.get_key_value(tp))
     }
 
     /// The number of partitions that have an offset to read from.
-    pub fn located(&self) -> usize {
+    pub(crate) fn located(&self) -> usize {
         self.all.len() - self.without_offset.len()
     }
 
     /// The time at which the first pause after an error ends.
-    pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let pauses = self
             .unplanned
             .iter()
@@ -66,7 +66,7 @@ impl Positions {
     }
 
     /// Adds a partition that is not read yet.
-    pub fn add(&mut self, tp: TopicPartition, revision: u64) {
+    pub(crate) fn add(&mut self, tp: TopicPartition, revision: u64) {
         self.all.insert(
             tp.clone(),
             Position {
@@ -77,7 +77,7 @@ impl Positions {
         self.change(&tp, |_| ());
     }
 
-    pub fn remove(&mut self, tp: &TopicPartition) -> Option<Position> {
+    pub(crate) fn remove(&mut self, tp: &TopicPartition) -> Option<Position> {
         self.change(tp, |position| position.buffer = Buffer::default());
         self.unplanned.remove(tp);
         self.without_offset.remove(tp);
@@ -85,7 +85,7 @@ impl Positions {
     }
 
     /// Changes a position and updates the indexes. Returns `None` if the partition is not read.
-    pub fn change<T>(
+    pub(crate) fn change<T>(
         &mut self,
         tp: &TopicPartition,
         change: impl FnOnce(&mut Position) -> T,
@@ -130,7 +130,7 @@ struct BufferSummary {
 
 /// Why a partition has no offset to read from.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Unlocated {
+pub(crate) enum Unlocated {
     /// It is newly assigned.
     #[default]
     Assigned,
@@ -173,7 +173,7 @@ pub(super) struct Position {
 
 impl Position {
     /// Moves to an offset, or to `LATEST` or `EARLIEST`.
-    pub fn seek(&mut self, offset: i64, revision: u64) {
+    pub(crate) fn seek(&mut self, offset: i64, revision: u64) {
         self.buffer = Buffer::default();
         self.refetch_from(offset, revision);
         if offset < 0 {
@@ -183,7 +183,7 @@ impl Position {
     }
 
     /// Fetches from `offset` on, where the buffer ends now.
-    pub fn refetch_from(&mut self, offset: i64, revision: u64) {
+    pub(crate) fn refetch_from(&mut self, offset: i64, revision: u64) {
         self.fetch_at = Some(offset);
         self.is_rereading = false;
         self.is_behind_transaction = false;

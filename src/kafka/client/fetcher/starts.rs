@@ -23,11 +23,11 @@ const LIST_OFFSETS_VERSION_MAX: i16 = 10;
 
 /// Chooses where to read a partition that is newly assigned, or whose offset is beyond the end: at
 /// an offset, `LATEST` or `EARLIEST`.
-pub type ChooseStart<'a> = &'a dyn Fn(&TopicPartition, Unlocated) -> i64;
+pub(crate) type ChooseStart<'a> = &'a dyn Fn(&TopicPartition, Unlocated) -> i64;
 
 /// A partition that has got an offset to read from.
 #[derive(Debug, Clone)]
-pub struct Located {
+pub(crate) struct Located {
     /// The partition.
     pub tp: TopicPartition,
     /// Its offset.
@@ -55,7 +55,7 @@ pub(super) struct OffsetLookups {
 
 impl OffsetLookups {
     /// Finds an offset for each partition without one, if need be by asking its leader.
-    pub fn look_up(
+    pub(crate) fn look_up(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -148,7 +148,7 @@ impl OffsetLookups {
     }
 
     /// Sets the offsets that a leader has answered. Fails with an error that is not retriable.
-    pub fn on_response(
+    pub(crate) fn on_response(
         &mut self,
         now: Instant,
         net: &mut Net,

@@ -276,7 +276,7 @@ impl Membership for Classic {
 
 impl Classic {
     /// A member that has not joined yet.
-    pub fn new(options: MemberOptions) -> Self {
+    pub(crate) fn new(options: MemberOptions) -> Self {
         Self {
             options,
             topics: Vec::new(),

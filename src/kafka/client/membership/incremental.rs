@@ -50,7 +50,7 @@ const RELEASE_WAIT: Duration = Duration::from_secs(5);
 
 /// A member of a consumer group or share group whose coordinator assigns the partitions.
 #[derive(Debug, Clone)]
-pub struct Incremental {
+pub(crate) struct Incremental {
     options: MemberOptions,
     /// True for a member of a share group.
     is_share_group: bool,
@@ -284,7 +284,7 @@ impl Membership for Incremental {
 
 impl Incremental {
     /// A member that has not joined yet. `id`: its member id, which no other member has.
-    pub fn new(options: MemberOptions, id: String, assignor: Option<String>) -> Self {
+    pub(crate) fn new(options: MemberOptions, id: String, assignor: Option<String>) -> Self {
         Self {
             interval: options.heartbeat_interval,
             options,
@@ -312,7 +312,7 @@ impl Incremental {
     }
 
     /// A member of a share group that has not joined yet. `id`: as for `new`.
-    pub fn sharing(options: MemberOptions, id: String) -> Self {
+    pub(crate) fn sharing(options: MemberOptions, id: String) -> Self {
         Self {
             is_share_group: true,
             ..Self::new(options, id, None)
@@ -320,7 +320,7 @@ impl Incremental {
     }
 
     /// The partitions that the host reads.
-    pub fn assigned(&self) -> &Assignment {
+    pub(crate) fn assigned(&self) -> &Assignment {
         &self.assigned
     }
 

@@ -27,7 +27,7 @@ pub(super) struct GroupSubscriptions {
 
 impl GroupSubscriptions {
     /// Reads the subscriptions of the members in a JoinGroup response.
-    pub fn new(members: Vec<JoinGroupResponseMember>) -> Self {
+    pub(crate) fn new(members: Vec<JoinGroupResponseMember>) -> Self {
         let members = members
             .into_iter()
             .map(|member| (member.member_id.to_string(), member.metadata));
@@ -45,19 +45,19 @@ impl GroupSubscriptions {
     }
 
     /// The topics that any member is subscribed to.
-    pub fn topics(&self) -> impl Iterator<Item = &TopicName> {
+    pub(crate) fn topics(&self) -> impl Iterator<Item = &TopicName> {
         self.subscriptions.values().flatten()
     }
 
     /// The number of partitions of each topic; `None` until the metadata of all topics is known.
-    pub fn counts(&self, net: &Net) -> Option<PartitionCounts> {
+    pub(crate) fn counts(&self, net: &Net) -> Option<PartitionCounts> {
         let count =
             |topic: &TopicName| Some((topic.clone(), net.topic(topic)?.partitions.len() as i32));
         self.topics().map(count).collect()
     }
 
     /// All partitions of the topics to which only this member is subscribed.
-    pub fn sole(&self, member: &str, counts: &PartitionCounts) -> Assignment {
+    pub(crate) fn sole(&self, member: &str, counts: &PartitionCounts) -> Assignment {
         let others = || {
             self.subscriptions
                 .iter()
@@ -71,7 +71,11 @@ impl GroupSubscriptions {
     }
 
     /// Each member's assignment, encoded.
-    pub fn assign(&self, assignor: Assignor, counts: &PartitionCounts) -> Vec<(String, Bytes)> {
+    pub(crate) fn assign(
+        &self,
+        assignor: Assignor,
+        counts: &PartitionCounts,
+    ) -> Vec<(String, Bytes)> {
         let owned = self
             .metadata
             .iter()
@@ -92,7 +96,7 @@ pub(super) struct LastPartitionCounts(Option<(Generation, PartitionCounts)>);
 
 impl LastPartitionCounts {
     /// Records the counts of an assignment.
-    pub fn set(&mut self, generation: Generation, mut counts: PartitionCounts) {
+    pub(crate) fn set(&mut self, generation: Generation, mut counts: PartitionCounts) {
         // If this leader has already sent an assignment for this generation and the response was
         // lost, that assignment may be in force. So the smaller count is kept.
         if let Some((_, earlier)) = self.0.take_if(|(earlier_generation, _)| {
@@ -108,12 +112,12 @@ impl LastPartitionCounts {
     }
 
     /// Forgets the counts, because another member is the leader.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.0 = None;
     }
 
     /// True if a topic has more partitions by now.
-    pub fn are_outgrown(&self, net: &Net) -> bool {
+    pub(crate) fn are_outgrown(&self, net: &Net) -> bool {
         self.0
             .iter()
             .flat_map(|(_, counts)| counts)

@@ -25,11 +25,11 @@ use super::net::Tag;
 use super::{ClientError, NetError};
 
 pub use classic::Classic;
-pub use incremental::Incremental;
+pub(crate) use incremental::Incremental;
 
 /// A member's settings.
 #[derive(Debug, Clone)]
-pub struct MemberOptions {
+pub(crate) struct MemberOptions {
     /// The assignors that this member supports, the preferred one first.
     pub assignors: Vec<Strategy>,
     /// `session.timeout.ms`.
@@ -44,7 +44,7 @@ pub struct MemberOptions {
 
 /// Who a member is, for requests in its name.
 #[derive(Debug, Clone, Default)]
-pub struct Member {
+pub(crate) struct Member {
     /// Its id; empty before the coordinator has given it one.
     pub id: String,
     /// `None` while it is not in the group.
@@ -65,7 +65,7 @@ impl Member {
 
 /// What a member needs to know of its host.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct HostState {
+pub(crate) struct HostState {
     /// The host works on batches of revoked partitions, or their finished offsets are not committed
     /// yet. A rebalance waits for both.
     pub unfinished: bool,
@@ -120,7 +120,7 @@ pub enum Event {
 
 /// A member of a group, by one of Kafka's group protocols. It owns its requests and timers; the
 /// client gives it the responses and acts on its events after each call.
-pub trait Membership: dyn_clone::DynClone {
+pub(crate) trait Membership: dyn_clone::DynClone {
     /// Who the member is.
     fn member(&self) -> &Member;
     /// Makes it a static member (KIP-345), before it joins.

@@ -21,7 +21,7 @@ pub struct BackoffPolicy {
 
 impl BackoffPolicy {
     /// For connections to one address.
-    pub const CONNECT: Self = Self {
+    pub(crate) const CONNECT: Self = Self {
         divisor: 2,
         max: Duration::from_secs(1),
         gap: Duration::from_secs(10),
@@ -53,7 +53,7 @@ impl Backoff {
     /// Records a failure, and returns the end of its pause. The first failure has none, and
     /// failures during a pause do not count. Clients with different values of `salt` get pauses
     /// that differ by up to 20 % each way.
-    pub fn failed(&mut self, now: Instant, policy: BackoffPolicy, salt: u64) -> Instant {
+    pub(crate) fn failed(&mut self, now: Instant, policy: BackoffPolicy, salt: u64) -> Instant {
         // All connections to a broker may fail in the same instant.
         if now < self.until || (now == self.until && self.waited == Some(Duration::ZERO)) {
             return self.until;
@@ -80,7 +80,7 @@ impl Backoff {
     }
 
     /// The end of the last pause.
-    pub fn until(&self) -> Instant {
+    pub(crate) fn until(&self) -> Instant {
         self.until
     }
 }

@@ -60,7 +60,7 @@ pub(super) struct InFlight {
 }
 
 impl Connection {
-    pub fn new(now: Instant, address: Address, lane: Lane) -> Self {
+    pub(crate) fn new(now: Instant, address: Address, lane: Lane) -> Self {
         Self {
             address,
             lane,
@@ -75,7 +75,7 @@ impl Connection {
     }
 
     /// From when a request of this API may be sent; `None` until the connection is ready.
-    pub fn free_at(&self, api: ApiKey) -> Option<Instant> {
+    pub(crate) fn free_at(&self, api: ApiKey) -> Option<Instant> {
         let backoff_until = self
             .backoffs
             .get(&api)
@@ -94,7 +94,7 @@ impl Connection {
     }
 
     /// Takes the waiting requests that are due, in order.
-    pub fn take_due(&mut self, now: Instant, timeouts: &Timeouts) -> VecDeque<Queued> {
+    pub(crate) fn take_due(&mut self, now: Instant, timeouts: &Timeouts) -> VecDeque<Queued> {
         let mut due = VecDeque::new();
         if self
             .queued
@@ -111,7 +111,7 @@ impl Connection {
 
     /// The API of the request that times out first, and when. Throttled time does not count,
     /// because a broker does not read requests while it throttles.
-    pub fn first_timeout(&self, timeouts: &Timeouts) -> Option<(Instant, ApiKey)> {
+    pub(crate) fn first_timeout(&self, timeouts: &Timeouts) -> Option<(Instant, ApiKey)> {
         let silent_since = self.received_at.max(self.throttled_until);
         if self.versions.is_none() {
             return Some((silent_since + timeouts.request, ApiKey::ApiVersions));
@@ -126,7 +126,7 @@ impl Connection {
             .min()
     }
 
-    pub fn next_deadline(&self, timeouts: &Timeouts) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self, timeouts: &Timeouts) -> Option<Instant> {
         let queued = self
             .queued
             .iter()
@@ -136,7 +136,7 @@ impl Connection {
     }
 
     /// Notes how long a response wants the next requests to wait.
-    pub fn note_backoff(&mut self, now: Instant, response: &mut Response, salt: u64) {
+    pub(crate) fn note_backoff(&mut self, now: Instant, response: &mut Response, salt: u64) {
         if let Some(ms) = response.throttle_time_ms().filter(|ms| **ms > 0) {
             self.throttled_until = self
                 .throttled_until

@@ -23,7 +23,7 @@ pub(super) struct Errors {
 }
 
 impl Errors {
-    pub fn note(&mut self, response: &Response) {
+    pub(crate) fn note(&mut self, response: &Response) {
         let code = match response {
             Response::FindCoordinator(body) => body.error_code,
             Response::InitProducerId(body) => body.error_code,

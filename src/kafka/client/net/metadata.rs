@@ -106,7 +106,7 @@ impl Net {
 
     /// Records that a call waits for a topic that does not exist. The next request for metadata may
     /// create it.
-    pub fn is_missing(&mut self, topic: &TopicName) {
+    pub(crate) fn is_missing(&mut self, topic: &TopicName) {
         if !self.missing.contains(topic) {
             self.missing.insert(topic.clone());
             self.first_requests.has_new_topic = true;
@@ -123,7 +123,7 @@ impl Net {
     }
 
     /// No request for metadata creates this topic, until another call needs it.
-    pub fn do_not_create(&mut self, topic: &TopicName) {
+    pub(crate) fn do_not_create(&mut self, topic: &TopicName) {
         self.missing.remove(topic);
     }
 
@@ -251,7 +251,7 @@ impl Net {
     /// Notes that the client has read records up to leader epoch `epoch`. Older leaders may lack
     /// these records (KIP-320), so the partition has no leader until the metadata names one that is
     /// at least as new.
-    pub fn leader_epoch_is(&mut self, now: Instant, tp: &TopicPartition, epoch: i32) {
+    pub(crate) fn leader_epoch_is(&mut self, now: Instant, tp: &TopicPartition, epoch: i32) {
         let (_, newest) = self.newest_epochs.entry(tp.clone()).or_default();
         *newest = epoch.max(*newest);
         let meta = self.topics.get_mut(&tp.topic);
@@ -265,7 +265,7 @@ impl Net {
     }
 
     /// The error in a partition's metadata.
-    pub fn partition_error(&self, topic: &TopicName, partition: i32) -> Option<ErrorCode> {
+    pub(crate) fn partition_error(&self, topic: &TopicName, partition: i32) -> Option<ErrorCode> {
         self.topics.get(topic)?.partitions.get(&partition)?.error
     }
 
@@ -275,7 +275,7 @@ impl Net {
     }
 
     /// All known brokers.
-    pub fn brokers(&self) -> &SortedMap<BrokerId, Address> {
+    pub(crate) fn brokers(&self) -> &SortedMap<BrokerId, Address> {
         &self.brokers
     }
 

@@ -22,7 +22,7 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Skew, earliest};
 use tabmq_base::types::{BrokerId, TopicName, TopicPartition, Uuid};
 use tabmq_protocol::messages::ProduceResponse;
-use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, Wire};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
 
 use super::{CallId, ClientInput};
 use connection::{Connection, InFlight, Queued};
@@ -34,7 +34,7 @@ use versions::{FEATURES_VERSION, Features, Versions, api_versions};
 pub use backoff::{Backoff, BackoffPolicy, RETRY};
 pub(crate) use errors::may_pass;
 pub use metadata::{PartitionMeta, TopicMeta};
-pub use versions::{TransactionProtocol, lack};
+pub(crate) use versions::{TransactionProtocol, lack};
 
 /// For this long after the pause of a failed address, requests that any broker can serve go to
 /// others.
@@ -130,7 +130,6 @@ pub enum NetOutput {
 /// carries out each `NetOutput`.
 #[derive(Debug, Clone)]
 pub struct Net {
-    wire: Wire,
     client_id: String,
     /// The name of the client's library in ApiVersions (KIP-511).
     pub(crate) software: &'static str,
@@ -190,19 +189,7 @@ impl Net {
 
     /// A new client's network, which knows only the bootstrap servers.
     pub fn new(client_id: String, bootstrap: Vec<Address>, request_timeout: Duration) -> Self {
-        Self::with_wire(client_id, bootstrap, request_timeout, Wire::ALL)
-    }
-
-    /// Like `new`. A request of an API that `wire` lacks fails with `NetError::Unsupported`. The
-    /// network itself needs ApiVersions and Metadata.
-    pub fn with_wire(
-        client_id: String,
-        bootstrap: Vec<Address>,
-        request_timeout: Duration,
-        wire: Wire,
-    ) -> Self {
         Self {
-            wire,
             salt: client_id
                 .bytes()
                 .fold(0, |salt, byte| Rng::new(salt ^ u64::from(byte)).next_u64()),
@@ -239,7 +226,7 @@ impl Net {
     }
 
     /// True while there is a connection to any broker.
-    pub fn is_connected(&self) -> bool {
+    pub(crate) fn is_connected(&self) -> bool {
         self.connections
             .values()
             .any(|connection| connection.versions.is_some())
@@ -271,7 +258,7 @@ impl Net {
     }
 
     /// How long the last response took, among requests that a broker answers without waiting.
-    pub fn round_trip(&self) -> Duration {
+    pub(crate) fn round_trip(&self) -> Duration {
         self.timeouts.round_trip
     }
 
@@ -281,7 +268,7 @@ impl Net {
     }
 
     /// The protocol that the cluster wants, as far as its brokers have said.
-    pub fn transaction_protocol(&self) -> TransactionProtocol {
+    pub(crate) fn transaction_protocol(&self) -> TransactionProtocol {
         self.features.transactions
     }
 
@@ -323,7 +310,7 @@ impl Net {
 
     /// Asks a broker for the cluster's features again. A broker that has just started may not have
     /// known them.
-    pub fn refresh_features(&mut self, now: Instant, from: BrokerId) {
+    pub(crate) fn refresh_features(&mut self, now: Instant, from: BrokerId) {
         self.send(
             now,
             from,
@@ -464,7 +451,7 @@ impl Net {
     }
 
     /// Asks the broker of a new connection for its API versions and the cluster's features.
-    pub fn opened(&mut self, now: Instant, conn: ConnId) {
+    pub(crate) fn opened(&mut self, now: Instant, conn: ConnId) {
         self.write(
             now,
             conn,
@@ -523,7 +510,7 @@ impl Net {
     }
 
     /// Handles bytes that a connection received, in pieces of any size.
-    pub fn received(&mut self, now: Instant, conn: ConnId, bytes: Bytes) {
+    pub(crate) fn received(&mut self, now: Instant, conn: ConnId, bytes: Bytes) {
         if let Some(connection) = self.connections.get_mut(&conn) {
             connection.received_at = now;
             connection.reader.push(bytes);
@@ -565,7 +552,7 @@ impl Net {
             return Some(());
         }
 
-        let decoded = (self.wire.decode_response)(flight.api, flight.version, frame).ok();
+        let decoded = decode_response(flight.api, flight.version, frame).ok();
         let (_, mut response) = decoded.filter(|(id, _)| *id == flight.correlation_id)?;
         connection.in_flight.pop_front();
 
@@ -639,7 +626,7 @@ impl Net {
 
         let expects_no_response = matches!(&body, Request::Produce(produce) if produce.acks == 0);
         let api = body.key();
-        match (self.wire.encode_request)(version, correlation_id, Some(&self.client_id), body) {
+        match encode_request(version, correlation_id, Some(&self.client_id), body) {
             Ok(bytes) => {
                 if let Some(connection) = self.connections.get_mut(&conn) {
                     self.outputs.push_back(NetOutput::Send { conn, bytes });
@@ -714,7 +701,7 @@ impl Net {
 
     /// Takes the requests that no connection has sent yet, so that a test can answer them.
     #[cfg(test)]
-    pub fn take_unsent(&mut self) -> Vec<(Tag, Request)> {
+    pub(crate) fn take_unsent(&mut self) -> Vec<(Tag, Request)> {
         let queues = self
             .connections
             .values_mut()
@@ -736,7 +723,7 @@ impl Net {
     }
 
     /// Closes all connections.
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         let conns: Vec<ConnId> = self.connections.keys().copied().collect();
         for conn in conns {
             self.drop_connection(conn, &NetError::Disconnected);

@@ -18,7 +18,7 @@ pub(super) struct Timeouts {
 }
 
 impl Timeouts {
-    pub fn new(request: Duration) -> Self {
+    pub(crate) fn new(request: Duration) -> Self {
         Self {
             request,
             round_trip: Duration::ZERO,
@@ -27,19 +27,19 @@ impl Timeouts {
     }
 
     /// The time for a request whose own timeout is `timeout`.
-    pub fn allowed(&self, api: ApiKey, timeout: Duration) -> Duration {
+    pub(crate) fn allowed(&self, api: ApiKey, timeout: Duration) -> Duration {
         let doubled = timeout * (1 << self.doublings.get(&api).copied().unwrap_or(0));
         (doubled + 2 * self.round_trip)
             .min(self.request)
             .max(timeout)
     }
 
-    pub fn timed_out(&mut self, api: ApiKey) {
+    pub(crate) fn timed_out(&mut self, api: ApiKey) {
         let doublings = self.doublings.entry(api).or_default();
         *doublings = (*doublings + 1).min(16);
     }
 
-    pub fn answered(&mut self, api: ApiKey, timeout: Duration, took: Duration) {
+    pub(crate) fn answered(&mut self, api: ApiKey, timeout: Duration, took: Duration) {
         if took <= timeout {
             self.doublings.remove(&api);
         }

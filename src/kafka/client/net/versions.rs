@@ -13,7 +13,7 @@ const GROUP: i8 = 32;
 
 /// How a producer's transactions work. A broker tells the two apart by the version of each request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum TransactionProtocol {
+pub(crate) enum TransactionProtocol {
     /// KIP-98: the producer adds each partition and group to the transaction before it writes
     /// there. Transactions share an epoch. Every broker serves this.
     #[default]
@@ -25,7 +25,7 @@ pub enum TransactionProtocol {
 
 impl TransactionProtocol {
     /// The newest version of Produce, TxnOffsetCommit or EndTxn to use.
-    pub fn version_max(self, api: ApiKey) -> i16 {
+    pub(crate) fn version_max(self, api: ApiKey) -> i16 {
         let v2 = if api == ApiKey::Produce { 12 } else { 5 };
         v2 - i16::from(self == Self::Classic)
     }
@@ -40,7 +40,7 @@ pub(super) struct Features {
 }
 
 impl Features {
-    pub fn learn(&mut self, body: &ApiVersionsResponse) {
+    pub(crate) fn learn(&mut self, body: &ApiVersionsResponse) {
         let versions = Versions::from(body);
         let is_old =
             |api| versions.newest(api, i16::MAX) < Some(TransactionProtocol::V2.version_max(api));
@@ -83,7 +83,7 @@ impl From<&ApiVersionsResponse> for Versions {
 impl Versions {
     /// The version in which to send a request. If the broker serves no version that can express the
     /// whole request, the error says what is missing.
-    pub fn choose(&self, body: &Request, version_max: i16) -> Result<i16, String> {
+    pub(crate) fn choose(&self, body: &Request, version_max: i16) -> Result<i16, String> {
         let api = body.key();
         let (min, max) = supported_versions(api);
         let min = required_version(body, version_max).max(min);
@@ -196,7 +196,7 @@ fn names_group_config(body: &Request) -> bool {
 
 /// The message for a request that a broker has refused as unsupported. It names the Kafka release
 /// that the API needs.
-pub fn lack(api: ApiKey) -> String {
+pub(crate) fn lack(api: ApiKey) -> String {
     unsupported_message(api, "")
 }
 

@@ -95,7 +95,12 @@ pub(super) struct Batch {
 }
 
 impl Batch {
-    pub fn new(options: BatchOptions, acks: i16, created_at: Instant, deadline: Instant) -> Self {
+    pub(crate) fn new(
+        options: BatchOptions,
+        acks: i16,
+        created_at: Instant,
+        deadline: Instant,
+    ) -> Self {
         Self {
             builder: BatchBuilder::new(options),
             options,
@@ -118,21 +123,21 @@ impl Batch {
         }
     }
 
-    pub fn compression(&self) -> Compression {
+    pub(crate) fn compression(&self) -> Compression {
         self.options.compression
     }
 
-    pub fn may_be_stored(&self) -> bool {
+    pub(crate) fn may_be_stored(&self) -> bool {
         self.unknown || self.split_from_unknown
     }
 
     /// The parts whose calls still wait.
-    pub fn awaited_parts(&self) -> impl Iterator<Item = &Part> {
+    pub(crate) fn awaited_parts(&self) -> impl Iterator<Item = &Part> {
         self.parts.iter().filter(|part| !part.is_abandoned)
     }
 
     /// Adds a record, and returns its size in bytes.
-    pub fn push(
+    pub(crate) fn push(
         &mut self,
         Entry {
             call,
@@ -181,7 +186,7 @@ impl Batch {
 
     /// The records that calls still wait for. `None` if the batch has more records than a reader
     /// accepts.
-    pub fn entries(&self, partition: i32) -> Option<Vec<Entry>> {
+    pub(crate) fn entries(&self, partition: i32) -> Option<Vec<Entry>> {
         let records = decode_records(&self.builder.build_uncompressed()).ok()?;
         let parts = self
             .parts
@@ -210,7 +215,7 @@ impl Batch {
     }
 
     /// An unsent batch with some of this one's records.
-    pub fn rebuilt(&self, entries: &[Entry]) -> Self {
+    pub(crate) fn rebuilt(&self, entries: &[Entry]) -> Self {
         let mut batch = Self {
             last_deadline: self.last_deadline,
             split_from_unknown: self.may_be_stored(),

@@ -32,8 +32,8 @@ use tabmq_base::time::{Duration, Instant, Skew, earliest};
 use tabmq_base::types::{
     BrokerId, Compression, ProducerEpoch, ProducerId, TopicName, TopicPartition,
 };
+use tabmq_protocol::ErrorCode;
 use tabmq_protocol::records::{BatchBuilder, RecordHeader};
-use tabmq_protocol::{ErrorCode, Wire};
 
 use super::net::{Backoff, Net, PartitionMeta, Tag};
 use super::partitioner::Partitioner;
@@ -363,29 +363,17 @@ impl Client for Producer {
 impl Producer {
     /// A new producer. `seed` determines its random choices.
     pub fn new(options: ProducerOptions, seed: u64) -> Self {
-        Self::from_parts(options, seed, Wire::ALL, BatchBuilder::build)
+        Self::from_parts(options, seed, BatchBuilder::build)
     }
 
-    /// A producer for a small program: it never compresses, whatever a call says, and has only the
-    /// APIs of `wire`. Without transactions it needs ApiVersions, Metadata, InitProducerId and
-    /// Produce.
-    pub fn uncompressed(options: ProducerOptions, seed: u64, wire: Wire) -> Self {
-        Self::from_parts(options, seed, wire, BatchBuilder::build_uncompressed)
+    /// A producer for a small program: it never compresses, whatever a call says.
+    pub fn uncompressed(options: ProducerOptions, seed: u64) -> Self {
+        Self::from_parts(options, seed, BatchBuilder::build_uncompressed)
     }
 
-    fn from_parts(
-        options: ProducerOptions,
-        seed: u64,
-        wire: Wire,
-        build: fn(&BatchBuilder) -> Bytes,
-    ) -> Self {
+    fn from_parts(options: ProducerOptions, seed: u64, build: fn(&BatchBuilder) -> Bytes) -> Self {
         let client = options.client.clone();
-        let mut net = Net::with_wire(
-            client.client_id,
-            client.bootstrap,
-            client.request_timeout,
-            wire,
-        );
+        let mut net = Net::new(client.client_id, client.bootstrap, client.request_timeout);
         if !options.create_topics {
             net.forbid_creation();
         }

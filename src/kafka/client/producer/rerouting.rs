@@ -29,7 +29,12 @@ pub(super) struct Route {
 }
 
 impl Route {
-    pub fn new(net: &Net, unreachable: &[BrokerId], topic: &TopicName, meta: &TopicMeta) -> Self {
+    pub(crate) fn new(
+        net: &Net,
+        unreachable: &[BrokerId],
+        topic: &TopicName,
+        meta: &TopicMeta,
+    ) -> Self {
         let mut route = Self {
             id: meta.id,
             ..Self::default()

@@ -39,7 +39,7 @@ pub(super) struct Locks {
 
 impl Locks {
     /// Adds the lock of the latest delivery.
-    pub fn push(&mut self, lock: Lock) {
+    pub(crate) fn push(&mut self, lock: Lock) {
         self.due_at = earliest(self.due_at(), Some(lock.renew_at));
         self.all.push_back(lock);
     }
@@ -58,33 +58,33 @@ impl Locks {
         })
     }
 
-    pub fn get(&self, delivery: u64) -> Option<&Lock> {
+    pub(crate) fn get(&self, delivery: u64) -> Option<&Lock> {
         self.all.get(self.index_of(delivery)?)
     }
 
-    pub fn get_mut(&mut self, delivery: u64) -> Option<&mut Lock> {
+    pub(crate) fn get_mut(&mut self, delivery: u64) -> Option<&mut Lock> {
         self.index_of(delivery).and_then(|at| self.all.get_mut(at))
     }
 
-    pub fn remove(&mut self, delivery: u64) -> Option<Lock> {
+    pub(crate) fn remove(&mut self, delivery: u64) -> Option<Lock> {
         self.index_of(delivery).and_then(|at| self.all.remove(at))
     }
 
-    pub fn retain(&mut self, keep: &mut dyn FnMut(&mut Lock) -> bool) {
+    pub(crate) fn retain(&mut self, keep: &mut dyn FnMut(&mut Lock) -> bool) {
         self.all.retain_mut(keep);
         self.due_at = self.all.iter().map(|lock| lock.renew_at).min();
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Lock> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Lock> {
         self.all.iter()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
 
     /// A time before which no lock is due.
-    pub fn due_at(&self) -> Option<Instant> {
+    pub(crate) fn due_at(&self) -> Option<Instant> {
         self.due_at.filter(|_| !self.all.is_empty())
     }
 }

@@ -95,13 +95,13 @@ pub(super) struct Session {
 
 impl Session {
     /// Acknowledges a record soon.
-    pub fn acknowledge(&mut self, now: Instant, key: RecordKey, ack: i8) {
+    pub(crate) fn acknowledge(&mut self, now: Instant, key: RecordKey, ack: i8) {
         self.acks.insert(key, ack);
         self.acks_at = earliest(self.acks_at, Some(now + LINGER));
     }
 
     /// Gives back records that the host has not seen.
-    pub fn release(&mut self, now: Instant, unread: &Unread) {
+    pub(crate) fn release(&mut self, now: Instant, unread: &Unread) {
         for offset in unread.offsets() {
             let key = RecordKey {
                 partition: unread.partition,
@@ -113,7 +113,7 @@ impl Session {
 
     /// Acknowledges a record that the host has finished. False if the record is not locked by this
     /// session.
-    pub fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) -> bool {
+    pub(crate) fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) -> bool {
         let lock = self.locks.remove(delivery);
         if let Some(lock) = &lock {
             self.acknowledge(now, lock.key, outcome as i8);
@@ -123,7 +123,7 @@ impl Session {
 
     /// Acknowledges a record at once, and answers the call then. `lock_time`: how long the broker
     /// extends a lock. False if the record is not locked by this session.
-    pub fn answer(
+    pub(crate) fn answer(
         &mut self,
         now: Instant,
         delivery: u64,
@@ -146,7 +146,7 @@ impl Session {
 
     /// Extends the locks that are due, which are due again after `interval`. The locks of records
     /// that the host has are extended only if `extends_host_locks` is set. Otherwise they are lost.
-    pub fn renew_due(&mut self, now: Instant, interval: Duration, extends_host_locks: bool) {
+    pub(crate) fn renew_due(&mut self, now: Instant, interval: Duration, extends_host_locks: bool) {
         let acks = &mut self.acks;
         let acks_at = &mut self.acks_at;
         for unread in self
@@ -187,7 +187,7 @@ impl Session {
     /// Sends the request that is due, if there is one. `wanted` has the partitions to read, and
     /// `needs_records` is true if the host needs records. False if the session is over: it has
     /// neither partitions nor locked records, and the broker does not know it.
-    pub fn act(
+    pub(crate) fn act(
         &mut self,
         turn: &mut SessionTurn<'_>,
         wanted: &WantedPartitions,
@@ -248,7 +248,7 @@ impl Session {
     }
 
     /// Closes the session now, whatever is in flight.
-    pub fn depart(&mut self, turn: &mut SessionTurn<'_>) {
+    pub(crate) fn depart(&mut self, turn: &mut SessionTurn<'_>) {
         if self.epoch != OPENS {
             self.send_acks(turn, CLOSES);
         }
@@ -370,7 +370,7 @@ impl Session {
 
     /// Resets a session that the broker has ended. Returns the records whose acknowledgements it
     /// may not have, or that the host still has.
-    pub fn lose(&mut self) -> Acks {
+    pub(crate) fn lose(&mut self) -> Acks {
         self.epoch = OPENS;
         self.partitions = WantedPartitions::default();
         self.unread.clear();
@@ -380,7 +380,7 @@ impl Session {
 
     /// Forgets the locks and acknowledgements of some records. Returns those that the host has
     /// finished, or still has.
-    pub fn forget(&mut self, is_lost: &dyn Fn(&RecordKey) -> bool) -> Acks {
+    pub(crate) fn forget(&mut self, is_lost: &dyn Fn(&RecordKey) -> bool) -> Acks {
         let mut lost = Acks::new();
         self.acks.retain(|key, ack| {
             if is_lost(key) {
@@ -398,7 +398,7 @@ impl Session {
     }
 
     /// When `act` has something to do.
-    pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         if self.in_flight.is_some() {
             return None;
         }

@@ -38,20 +38,20 @@ pub(super) struct Part {
 }
 
 impl Unread {
-    pub fn offsets(&self) -> impl Iterator<Item = i64> {
+    pub(crate) fn offsets(&self) -> impl Iterator<Item = i64> {
         self.ranges
             .iter()
             .flat_map(|range| (range.first_offset..=range.last_offset).take(OFFSETS_MAX))
     }
 
-    pub fn has(&self, offset: i64) -> bool {
+    pub(crate) fn has(&self, offset: i64) -> bool {
         self.ranges
             .iter()
             .any(|range| (range.first_offset..=range.last_offset).contains(&offset))
     }
 
     /// The number of acquired offsets.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         let lengths = self.ranges.iter().map(|range| {
             range
                 .last_offset
@@ -63,7 +63,10 @@ impl Unread {
 
     /// Removes and returns the acquired offsets up to the end of the next batch, or all of them if
     /// there is no other batch. Also returns the memory that the batch's records take.
-    pub fn read_on(&mut self, decoded: &mut Decoded) -> Result<(Vec<Part>, usize), BatchError> {
+    pub(crate) fn read_on(
+        &mut self,
+        decoded: &mut Decoded,
+    ) -> Result<(Vec<Part>, usize), BatchError> {
         let first = self
             .ranges
             .front()

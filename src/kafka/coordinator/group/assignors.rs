@@ -7,11 +7,11 @@ use tabmq_base::types::{LogId, TopicId};
 use super::consumer_group::{SIMPLE, Target};
 
 /// The names of the assignors. The first is the default.
-pub const ASSIGNORS: [&str; 2] = ["uniform", "range"];
+pub(crate) const ASSIGNORS: [&str; 2] = ["uniform", "range"];
 
 /// A member, as an assignor sees it.
 #[derive(Debug, Clone, Default)]
-pub struct Candidate {
+pub(crate) struct Candidate {
     /// `group.instance.id` of a static member.
     pub instance: Option<String>,
     /// The topics it subscribes to.
@@ -22,7 +22,7 @@ pub struct Candidate {
 
 /// Divides the partitions among members. `counts`: the number of partitions of each topic. A
 /// partition whose topic has no subscriber goes to nobody.
-pub fn assign(
+pub(crate) fn assign(
     assignor: &str,
     members: &SortedMap<String, Candidate>,
     counts: &SortedMap<TopicId, usize>,

@@ -34,10 +34,10 @@ pub type Target = SortedSet<LogId>;
 pub type FirstPartitions = Vec<TopicPartitionsInfo>;
 
 /// The assignor of share groups.
-pub const SIMPLE: &str = "simple";
+pub(crate) const SIMPLE: &str = "simple";
 
 /// The epoch of a static member that has left and will come back.
-pub const AWAY: i32 = -2;
+pub(crate) const AWAY: i32 = -2;
 
 /// What the members of a group do with its partitions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -51,7 +51,7 @@ pub enum GroupKind {
 
 impl GroupKind {
     /// Kafka's name for it.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             GroupKind::Consumer => "consumer",
             GroupKind::Share => "share",
@@ -125,7 +125,7 @@ pub enum MemberState {
 impl MemberState {
     /// The state with this number. An unknown one counts as `Waiting`, from which every target can
     /// be reached.
-    pub fn of(number: i8) -> Self {
+    pub(crate) fn of(number: i8) -> Self {
         match number {
             0 => Self::Stable,
             1 => Self::Revoking,
@@ -191,7 +191,7 @@ pub enum GroupChange {
 
 impl GroupChange {
     /// True if the change deletes a part.
-    pub fn deletes(&self) -> bool {
+    pub(crate) fn deletes(&self) -> bool {
         match self {
             GroupChange::Epoch(value) => value.is_none(),
             GroupChange::Subscriber(_, value) => value.is_none(),
@@ -226,7 +226,7 @@ fn put<V: Clone>(map: &mut SortedMap<String, V>, key: &str, value: &Option<V>) -
 
 impl ConsumerGroup {
     /// A group without records.
-    pub fn new(kind: GroupKind) -> Self {
+    pub(crate) fn new(kind: GroupKind) -> Self {
         Self {
             kind,
             ..Self::default()
@@ -234,12 +234,12 @@ impl ConsumerGroup {
     }
 
     /// Whether this is a consumer group or a share group.
-    pub fn kind(&self) -> GroupKind {
+    pub(crate) fn kind(&self) -> GroupKind {
         self.kind
     }
 
     /// Applies a change, and returns the change that undoes it.
-    pub fn apply(&mut self, change: &GroupChange) -> GroupChange {
+    pub(crate) fn apply(&mut self, change: &GroupChange) -> GroupChange {
         match change {
             GroupChange::Epoch(value) => {
                 GroupChange::Epoch(std::mem::replace(&mut self.epoch, *value))
@@ -267,12 +267,12 @@ impl ConsumerGroup {
     }
 
     /// True if no record of the group is left.
-    pub fn is_gone(&self) -> bool {
+    pub(crate) fn is_gone(&self) -> bool {
         self.epoch.is_none() && self.deletion().is_empty()
     }
 
     /// The changes that delete the group, in the order in which Kafka writes them.
-    pub fn deletion(&self) -> Vec<GroupChange> {
+    pub(crate) fn deletion(&self) -> Vec<GroupChange> {
         let mut changes = Vec::new();
         changes.extend(
             self.current
@@ -305,22 +305,22 @@ impl ConsumerGroup {
     }
 
     /// The group epoch.
-    pub fn epoch(&self) -> Epoch {
+    pub(crate) fn epoch(&self) -> Epoch {
         self.epoch.unwrap_or_default()
     }
 
     /// The assignment epoch.
-    pub fn target_epoch(&self) -> TargetEpoch {
+    pub(crate) fn target_epoch(&self) -> TargetEpoch {
         self.target_epoch.unwrap_or_default()
     }
 
     /// The members, by id.
-    pub fn members(&self) -> &SortedMap<String, Subscriber> {
+    pub(crate) fn members(&self) -> &SortedMap<String, Subscriber> {
         &self.subscribers
     }
 
     /// The id of a static member.
-    pub fn static_member(&self, instance: &str) -> Option<&str> {
+    pub(crate) fn static_member(&self, instance: &str) -> Option<&str> {
         let found = self
             .subscribers
             .iter()
@@ -329,36 +329,36 @@ impl ConsumerGroup {
     }
 
     /// A member's current assignment.
-    pub fn current(&self, member: &str) -> Current {
+    pub(crate) fn current(&self, member: &str) -> Current {
         self.current.get(member).cloned().unwrap_or_default()
     }
 
     /// A member's target assignment.
-    pub fn target(&self, member: &str) -> Target {
+    pub(crate) fn target(&self, member: &str) -> Target {
         self.targets.get(member).cloned().unwrap_or_default()
     }
 
     /// The topics of a share group, as it first saw them.
-    pub fn first_partitions(&self) -> &FirstPartitions {
+    pub(crate) fn first_partitions(&self) -> &FirstPartitions {
         self.first_partitions
             .as_ref()
             .unwrap_or(const { &Vec::new() })
     }
 
     /// The regular expressions that have been resolved.
-    pub fn patterns(&self) -> &SortedMap<String, Pattern> {
+    pub(crate) fn patterns(&self) -> &SortedMap<String, Pattern> {
         &self.patterns
     }
 
     /// True if a member may read the partition, or has not given it up yet.
-    pub fn is_owned(&self, log: LogId) -> bool {
+    pub(crate) fn is_owned(&self, log: LogId) -> bool {
         self.current
             .values()
             .any(|one| one.assigned.contains_key(&log) || one.revoking.contains_key(&log))
     }
 
     /// Kafka's name of the group's state.
-    pub fn state(&self) -> &'static str {
+    pub(crate) fn state(&self) -> &'static str {
         let assignment_epoch = self.target_epoch().epoch;
         let is_reconciled = |id: &String| {
             let current = self.current(id);
@@ -378,7 +378,7 @@ impl ConsumerGroup {
     }
 
     /// The topics that a member subscribes to, by name and by its regular expression.
-    pub fn topics_of(&self, member: &Subscriber) -> SortedSet<TopicName> {
+    pub(crate) fn topics_of(&self, member: &Subscriber) -> SortedSet<TopicName> {
         let mut topics = member.topics.clone();
         if let Some(pattern) = member
             .pattern
@@ -391,7 +391,7 @@ impl ConsumerGroup {
     }
 
     /// The topics that any member subscribes to.
-    pub fn topics(&self) -> SortedSet<TopicName> {
+    pub(crate) fn topics(&self) -> SortedSet<TopicName> {
         let patterns: SortedSet<&str> = self
             .subscribers
             .values()
@@ -410,7 +410,7 @@ impl ConsumerGroup {
     }
 
     /// The assignor that most members ask for. `None` if none asks for one.
-    pub fn assignor(&self) -> Option<&str> {
+    pub(crate) fn assignor(&self) -> Option<&str> {
         if self.kind == GroupKind::Share {
             return Some(SIMPLE);
         }
@@ -430,7 +430,7 @@ impl ConsumerGroup {
     }
 
     /// True if there are members besides `except`, and all of them use the classic protocol.
-    pub fn is_classic_without(&self, except: &[String]) -> bool {
+    pub(crate) fn is_classic_without(&self, except: &[String]) -> bool {
         let mut rest = self
             .subscribers
             .iter()
@@ -442,7 +442,10 @@ impl ConsumerGroup {
 
 /// Hashes the topics that exist: their names, ids and numbers of partitions (FNV-1a). 0 without
 /// topics.
-pub fn hash_of(topics: &SortedSet<TopicName>, known: &SortedMap<TopicName, KnownTopic>) -> i64 {
+pub(crate) fn hash_of(
+    topics: &SortedSet<TopicName>,
+    known: &SortedMap<TopicName, KnownTopic>,
+) -> i64 {
     let existing: Vec<_> = topics
         .iter()
         .filter_map(|name| Some((name, known.get(name)?)))
@@ -466,7 +469,11 @@ pub fn hash_of(topics: &SortedSet<TopicName>, known: &SortedMap<TopicName, Known
 }
 
 /// The next assignment of a member of a share group.
-pub fn next_share(group: &ConsumerGroup, member: &str, topics: &SortedSet<TopicId>) -> Current {
+pub(crate) fn next_share(
+    group: &ConsumerGroup,
+    member: &str,
+    topics: &SortedSet<TopicId>,
+) -> Current {
     let current = group.current(member);
     let epoch = group.target_epoch().epoch;
     let mut target = group.target(member);
@@ -490,7 +497,7 @@ pub fn next_share(group: &ConsumerGroup, member: &str, topics: &SortedSet<TopicI
 ///
 /// `owned`: the partitions that the member says it has; `None` if it did not say. `topics`: the ids
 /// of the topics it subscribes to. `resubscribed`: true if these have just changed.
-pub fn next_assignment(
+pub(crate) fn next_assignment(
     group: &ConsumerGroup,
     member: &str,
     topics: &SortedSet<TopicId>,
@@ -605,7 +612,9 @@ fn toward_target(
 }
 
 /// Groups partitions by topic.
-pub fn by_topic<'a>(log_ids: impl IntoIterator<Item = &'a LogId>) -> SortedMap<TopicId, Vec<i32>> {
+pub(crate) fn by_topic<'a>(
+    log_ids: impl IntoIterator<Item = &'a LogId>,
+) -> SortedMap<TopicId, Vec<i32>> {
     let mut topics: SortedMap<TopicId, Vec<i32>> = SortedMap::new();
     for log in log_ids {
         topics
@@ -618,7 +627,10 @@ pub fn by_topic<'a>(log_ids: impl IntoIterator<Item = &'a LogId>) -> SortedMap<T
 
 /// Flattens a message's lists of partitions by topic. `parts` returns an entry's topic id and
 /// partition numbers.
-pub fn log_ids<T>(topics: Vec<T>, parts: impl Fn(T) -> (uuid::Uuid, Vec<i32>)) -> SortedSet<LogId> {
+pub(crate) fn log_ids<T>(
+    topics: Vec<T>,
+    parts: impl Fn(T) -> (uuid::Uuid, Vec<i32>),
+) -> SortedSet<LogId> {
     let mut log_ids = SortedSet::new();
     for (topic, partitions) in topics.into_iter().map(parts) {
         let log_id = |index: i32| LogId {

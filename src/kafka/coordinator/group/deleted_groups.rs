@@ -27,7 +27,7 @@ pub(super) struct DeletedGroups {
 }
 
 impl DeletedGroups {
-    pub fn replay(&mut self, record: &GroupRecord) {
+    pub(crate) fn replay(&mut self, record: &GroupRecord) {
         let is_deletion = matches!(
             record,
             GroupRecord::Group { value: None, .. }
@@ -47,7 +47,7 @@ impl DeletedGroups {
     }
 
     /// True if a group of this name was deleted, even if a new group has the name by now.
-    pub fn contains(&self, group: &str) -> bool {
+    pub(crate) fn contains(&self, group: &str) -> bool {
         self.names.iter().any(|name| name == group)
     }
 }

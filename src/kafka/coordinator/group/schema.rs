@@ -156,7 +156,7 @@ pub struct MemberValue {
 
 impl GroupRecord {
     /// The group that the record belongs to.
-    pub fn group(&self) -> &str {
+    pub(crate) fn group(&self) -> &str {
         match self {
             GroupRecord::Offset { group, .. }
             | GroupRecord::Group { group, .. }

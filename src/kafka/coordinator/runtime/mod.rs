@@ -185,7 +185,7 @@ enum Due<T> {
 
 impl<S: Shard> ShardTurn<'_, S> {
     /// The current time by the wall clock.
-    pub fn date(&self) -> Instant {
+    pub(crate) fn date(&self) -> Instant {
         self.fx.skew().date(self.now)
     }
 }
@@ -211,24 +211,24 @@ impl<'a, S: Shard> ShardTurn<'a, S> {
     }
 
     /// Writes records, either all or none. They are replayed at the end of the turn.
-    pub fn write(&mut self, records: Vec<S::Record>) {
+    pub(crate) fn write(&mut self, records: Vec<S::Record>) {
         self.writes.push((None, records));
     }
 
     /// Writes records that take effect when the transaction is committed.
-    pub fn write_in_transaction(&mut self, txn: OpenTxn, records: Vec<S::Record>) {
+    pub(crate) fn write_in_transaction(&mut self, txn: OpenTxn, records: Vec<S::Record>) {
         self.writes.push((Some(txn), records));
     }
 
     /// True if this turn has written nothing so far.
-    pub fn writes_nothing(&self) -> bool {
+    pub(crate) fn writes_nothing(&self) -> bool {
         self.writes.is_empty()
     }
 
     /// Runs `then` when the writes of this turn are committed or have failed. A turn without writes
     /// waits for the writes of earlier turns, as in Kafka: it has seen their effects, and they may
     /// still be lost.
-    pub fn then(
+    pub(crate) fn then(
         &mut self,
         then: impl FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone + 'static,
     ) {
@@ -236,18 +236,18 @@ impl<'a, S: Shard> ShardTurn<'a, S> {
     }
 
     /// Answers a request.
-    pub fn reply(&mut self, token: ReplyToken, response: impl Into<Response>) {
+    pub(crate) fn reply(&mut self, token: ReplyToken, response: impl Into<Response>) {
         self.fx.reply(token, response);
     }
 
     /// Starts or restarts a timer.
-    pub fn set_timer(&mut self, timer: S::Timer, after: Duration) {
+    pub(crate) fn set_timer(&mut self, timer: S::Timer, after: Duration) {
         self.timers
             .set((Due::Shard(timer), self.partition), self.now + after);
     }
 
     /// Starts a timer unless it runs.
-    pub fn start_timer(&mut self, timer: S::Timer, after: Duration) {
+    pub(crate) fn start_timer(&mut self, timer: S::Timer, after: Duration) {
         if self
             .timers
             .deadline(&(Due::Shard(timer.clone()), self.partition))
@@ -258,7 +258,7 @@ impl<'a, S: Shard> ShardTurn<'a, S> {
     }
 
     /// Stops a timer.
-    pub fn cancel_timer(&mut self, timer: &S::Timer) {
+    pub(crate) fn cancel_timer(&mut self, timer: &S::Timer) {
         self.timers
             .cancel(&(Due::Shard(timer.clone()), self.partition));
     }
@@ -333,7 +333,7 @@ struct Linger {
 
 impl<S: Shard> Runtime<S> {
     /// A coordinator without partitions.
-    pub fn leading_nothing(shared: S::Shared) -> Self {
+    pub(crate) fn leading_nothing(shared: S::Shared) -> Self {
         Self {
             shared,
             partitions: SortedMap::new(),
@@ -348,7 +348,7 @@ impl<S: Shard> Runtime<S> {
 
     /// This broker has become leader of a partition. `load` must get all its batches next. Ignored
     /// unless the epoch is newer.
-    pub fn on_leader(
+    pub(crate) fn on_leader(
         &mut self,
         turn: &mut Turn<'_>,
         partition: PartitionIndex,
@@ -366,7 +366,7 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// Loads whole batches of a partition, in order. Ignored unless `epoch` is that of `on_leader`.
-    pub fn load(&mut self, partition: PartitionIndex, epoch: LeaderEpoch, batches: &Bytes) {
+    pub(crate) fn load(&mut self, partition: PartitionIndex, epoch: LeaderEpoch, batches: &Bytes) {
         if let Some(known) = self
             .partitions
             .get_mut(&partition)
@@ -378,7 +378,7 @@ impl<S: Shard> Runtime<S> {
 
     /// `load` has got the whole log. Requests are served once the high watermark has reached its
     /// end, because a coordinator must not answer with state that could still be lost.
-    pub fn loaded(
+    pub(crate) fn loaded(
         &mut self,
         turn: &mut Turn<'_>,
         partition: PartitionIndex,
@@ -399,7 +399,7 @@ impl<S: Shard> Runtime<S> {
 
     /// This broker is no longer leader of a partition. Answers waiting requests, and runs callbacks
     /// with NOT_LEADER_OR_FOLLOWER.
-    pub fn on_resigned(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex) {
+    pub(crate) fn on_resigned(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex) {
         self.loads.remove(&partition);
         if let Some(mut known) = self.partitions.remove(&partition) {
             let partition_and_epoch = (partition, known.epoch());
@@ -415,7 +415,7 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// True if `partition` is loaded and committed.
-    pub fn is_active(&self, partition: PartitionIndex) -> bool {
+    pub(crate) fn is_active(&self, partition: PartitionIndex) -> bool {
         self.partitions
             .get(&partition)
             .is_some_and(Partition::is_active)
@@ -423,7 +423,7 @@ impl<S: Shard> Runtime<S> {
 
     /// The error if `partition` can't serve requests: another broker leads it, or it is not loaded
     /// yet.
-    pub fn check_serves(&self, partition: PartitionIndex) -> Result<(), ErrorCode> {
+    pub(crate) fn check_serves(&self, partition: PartitionIndex) -> Result<(), ErrorCode> {
         match self.partitions.get(&partition) {
             None => Err(ErrorCode::NotCoordinator),
             Some(known) if !known.is_active() || self.suspended => {
@@ -439,7 +439,7 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// Runs a turn on a partition's shard, if it is loaded.
-    pub fn on_shard(
+    pub(crate) fn on_shard(
         &mut self,
         turn: &mut Turn<'_>,
         partition: PartitionIndex,
@@ -463,12 +463,12 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// The shard of a partition. Its state includes the writes in flight.
-    pub fn shard(&self, partition: PartitionIndex) -> Option<&S> {
+    pub(crate) fn shard(&self, partition: PartitionIndex) -> Option<&S> {
         self.partitions.get(&partition).map(Partition::shard)
     }
 
     /// Reads the committed state of a partition, without the writes in flight.
-    pub fn read<R>(
+    pub(crate) fn read<R>(
         &mut self,
         partition: PartitionIndex,
         read: impl FnOnce(&S, &S::Shared) -> R,
@@ -479,7 +479,7 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// Reads the committed state of a partition, once all writes that are in flight now have ended.
-    pub fn read_stable(
+    pub(crate) fn read_stable(
         &mut self,
         turn: &mut Turn<'_>,
         partition: PartitionIndex,
@@ -491,13 +491,13 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// The writes since the last call. Append them in this order.
-    pub fn take_writes(&mut self) -> Vec<PendingWrite> {
+    pub(crate) fn take_writes(&mut self) -> Vec<PendingWrite> {
         self.outbox.drain(..).collect()
     }
 
     /// The result of appending a write: its end offset (exclusive), or an error, which undoes the
     /// write.
-    pub fn appended(
+    pub(crate) fn appended(
         &mut self,
         turn: &mut Turn<'_>,
         write: WriteId,
@@ -510,7 +510,7 @@ impl<S: Shard> Runtime<S> {
 
     /// A storage failure has removed the records from `from` on, in the same epoch. Their writes
     /// have failed.
-    pub fn lost(
+    pub(crate) fn lost(
         &mut self,
         turn: &mut Turn<'_>,
         partition: PartitionIndex,

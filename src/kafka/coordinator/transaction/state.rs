@@ -47,14 +47,14 @@ impl Status {
     ];
 
     /// The status with this number.
-    pub fn of(number: i8) -> Option<Status> {
+    pub(crate) fn of(number: i8) -> Option<Status> {
         Status::ALL
             .into_iter()
             .find(|status| *status as i8 == number)
     }
 
     /// Its name in Kafka's responses.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Status::Empty => "Empty",
             Status::Ongoing => "Ongoing",
@@ -66,12 +66,12 @@ impl Status {
     }
 
     /// The status with this name.
-    pub fn named(name: &str) -> Option<Status> {
+    pub(crate) fn named(name: &str) -> Option<Status> {
         Status::ALL.into_iter().find(|status| status.name() == name)
     }
 
     /// True while the outcome is decided and its markers are being written.
-    pub fn is_prepared(self) -> bool {
+    pub(crate) fn is_prepared(self) -> bool {
         matches!(self, Status::PrepareCommit | Status::PrepareAbort)
     }
 }

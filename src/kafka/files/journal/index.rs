@@ -94,7 +94,7 @@ impl Index {
     }
 
     /// Records that the journal has nothing from `next` up to this offset.
-    pub fn skip_to(&mut self, offset: i64) {
+    pub(crate) fn skip_to(&mut self, offset: i64) {
         self.gaps += (offset - self.next).max(0);
         self.next = self.next.max(offset);
     }

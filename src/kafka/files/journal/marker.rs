@@ -42,7 +42,7 @@ impl Marker {
     }
 
     /// `None` for a value of a newer version.
-    pub fn read(value: &[u8]) -> Option<Self> {
+    pub(crate) fn read(value: &[u8]) -> Option<Self> {
         Some(Self {
             checked_to: i64::from_be_bytes(value.strip_prefix(&[VERSION])?.try_into().ok()?),
         })

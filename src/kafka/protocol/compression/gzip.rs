@@ -23,7 +23,6 @@ pub(super) fn decompress(bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checksum::crc32;
 
     const HEADER_CRC: u8 = 2;
 
@@ -42,7 +41,9 @@ mod tests {
         // Add the header's checksum, which follows the comment.
         let header_bytes = 10 + 2 + 3 + 2 + 2;
         bytes[3] |= HEADER_CRC;
-        let crc = (crc32(&bytes[..header_bytes]) as u16).to_le_bytes();
+        let mut crc = flate2::Crc::new();
+        crc.update(&bytes[..header_bytes]);
+        let crc = (crc.sum() as u16).to_le_bytes();
         bytes.splice(header_bytes..header_bytes, crc);
         assert_eq!(decompress(&bytes).unwrap(), records);
         bytes[header_bytes] ^= 1;

@@ -45,7 +45,7 @@ enum Event {
     },
 }
 
-pub struct Node {
+pub(crate) struct Node {
     pub quorum: Quorum,
     pub values: Vec<String>,
     fx: Effects,
@@ -53,7 +53,7 @@ pub struct Node {
 }
 
 /// Quorum nodes with a simulated network, storage and clock.
-pub struct Nodes {
+pub(crate) struct Nodes {
     pub now: Instant,
     pub nodes: BTreeMap<BrokerId, Node>,
     pub storages: BTreeMap<BrokerId, FaultyStorage>,
@@ -84,17 +84,21 @@ pub struct Nodes {
     due_still: (Instant, u32),
 }
 
-pub fn id(id: i32) -> BrokerId {
+pub(crate) fn id(id: i32) -> BrokerId {
     BrokerId(id)
 }
 
 impl Nodes {
     /// Nodes 1 to `nodes`, of which the first `voters` vote.
-    pub fn new(voters: i32, nodes: i32) -> Self {
+    pub(crate) fn new(voters: i32, nodes: i32) -> Self {
         Self::with_configs(voters, nodes, &[])
     }
 
-    pub fn with_configs(voters: i32, nodes: i32, configs: &[(&'static str, &'static str)]) -> Self {
+    pub(crate) fn with_configs(
+        voters: i32,
+        nodes: i32,
+        configs: &[(&'static str, &'static str)],
+    ) -> Self {
         let mut all = Nodes {
             now: Instant(1_000_000),
             nodes: BTreeMap::new(),
@@ -122,7 +126,7 @@ impl Nodes {
         all
     }
 
-    pub fn start(&mut self, id: BrokerId) {
+    pub(crate) fn start(&mut self, id: BrokerId) {
         let mut config = BrokerConfig::new(Profile::Lab, id, self.voters.clone());
         config.has_run = !self.started.insert(id);
         for (name, value) in &self.configs {
@@ -149,7 +153,7 @@ impl Nodes {
     }
 
     /// Crashes a node. Requests that wait for it end with closed connections.
-    pub fn crash(&mut self, id: BrokerId) {
+    pub(crate) fn crash(&mut self, id: BrokerId) {
         self.nodes.remove(&id);
         self.ending.remove(&id);
         let of_it = self
@@ -171,12 +175,12 @@ impl Nodes {
 
     /// Crashes a node after this many more storage operations, and one more whose result the node
     /// does not see.
-    pub fn crash_after_ios(&mut self, id: BrokerId, ios: usize) {
+    pub(crate) fn crash_after_ios(&mut self, id: BrokerId, ios: usize) {
         self.ending.insert(id, ios);
     }
 
     /// Lets a node's storage refuse all writes, or accept them again.
-    pub fn break_writes(&mut self, id: BrokerId, broken: bool) {
+    pub(crate) fn break_writes(&mut self, id: BrokerId, broken: bool) {
         match broken {
             true => self.broken.insert(id),
             false => self.broken.remove(&id),
@@ -184,7 +188,7 @@ impl Nodes {
     }
 
     /// Lets a node's storage refuse operations on snapshots, or accept them again.
-    pub fn refuse_snapshots(&mut self, id: BrokerId, refuse: bool) {
+    pub(crate) fn refuse_snapshots(&mut self, id: BrokerId, refuse: bool) {
         match refuse {
             true => self.refusing.insert(id),
             false => self.refusing.remove(&id),
@@ -192,20 +196,20 @@ impl Nodes {
     }
 
     /// Cuts the link between two nodes in both directions, or restores it.
-    pub fn set_cut(&mut self, a: BrokerId, b: BrokerId, cut: bool) {
+    pub(crate) fn set_cut(&mut self, a: BrokerId, b: BrokerId, cut: bool) {
         self.set_cut_one_way(a, b, cut);
         self.set_cut_one_way(b, a, cut);
     }
 
     /// Cuts the link in one direction, or restores it.
-    pub fn set_cut_one_way(&mut self, from: BrokerId, to: BrokerId, cut: bool) {
+    pub(crate) fn set_cut_one_way(&mut self, from: BrokerId, to: BrokerId, cut: bool) {
         match cut {
             true => self.cut.insert((from, to)),
             false => self.cut.remove(&(from, to)),
         };
     }
 
-    pub fn isolate(&mut self, node: BrokerId, cut: bool) {
+    pub(crate) fn isolate(&mut self, node: BrokerId, cut: bool) {
         for other in self.nodes.keys().copied().collect::<Vec<_>>() {
             if other != node {
                 self.set_cut(node, other, cut);
@@ -213,12 +217,12 @@ impl Nodes {
         }
     }
 
-    pub fn quorum(&self, id: BrokerId) -> &Quorum {
+    pub(crate) fn quorum(&self, id: BrokerId) -> &Quorum {
         &self.nodes[&id].quorum
     }
 
     /// The leader that all running nodes agree on, once its epoch has begun.
-    pub fn leader(&self) -> Option<BrokerId> {
+    pub(crate) fn leader(&self) -> Option<BrokerId> {
         let leader = self
             .nodes
             .values()
@@ -231,13 +235,13 @@ impl Nodes {
             .then_some(leader)
     }
 
-    pub fn elected(&mut self) -> BrokerId {
+    pub(crate) fn elected(&mut self) -> BrokerId {
         self.until("a leader that all know", |all| all.leader().is_some());
         self.leader().unwrap()
     }
 
     /// Appends a value at the leader, and waits until all running nodes have replayed it.
-    pub fn commit(&mut self, value: &str) {
+    pub(crate) fn commit(&mut self, value: &str) {
         let leader = self.elected();
         self.append(leader, value);
         self.until("all have replayed it", |all| {
@@ -247,7 +251,7 @@ impl Nodes {
         });
     }
 
-    pub fn append(&mut self, leader: BrokerId, value: &str) {
+    pub(crate) fn append(&mut self, leader: BrokerId, value: &str) {
         let now = self.now;
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.push(now.as_timestamp(), None, Some(value.as_bytes()), &[]);
@@ -265,7 +269,7 @@ impl Nodes {
     }
 
     /// Calls a node's quorum.
-    pub fn with(&mut self, id: BrokerId, act: impl FnOnce(&mut Quorum, &mut Turn<'_>)) {
+    pub(crate) fn with(&mut self, id: BrokerId, act: impl FnOnce(&mut Quorum, &mut Turn<'_>)) {
         let now = self.now;
         let node = self.nodes.get_mut(&id).unwrap();
         act(
@@ -279,7 +283,7 @@ impl Nodes {
     }
 
     /// Sends a request to a node. The response will be in `answers`.
-    pub fn ask(&mut self, id: BrokerId, request: impl Into<Request>) -> ReplyToken {
+    pub(crate) fn ask(&mut self, id: BrokerId, request: impl Into<Request>) -> ReplyToken {
         self.sequence += 1;
         let token = ReplyToken(self.sequence);
         let request = request.into();
@@ -287,19 +291,19 @@ impl Nodes {
         token
     }
 
-    pub fn until(&mut self, what: &str, mut condition: impl FnMut(&Nodes) -> bool) {
+    pub(crate) fn until(&mut self, what: &str, mut condition: impl FnMut(&Nodes) -> bool) {
         let end = self.now + Duration::from_secs(10);
         while !condition(self) {
             assert!(self.step(end), "not within 10 s: {what}; {}", self.roles());
         }
     }
 
-    pub fn run_for(&mut self, duration: Duration) {
+    pub(crate) fn run_for(&mut self, duration: Duration) {
         let end = self.now + duration;
         while self.step(end) {}
     }
 
-    pub fn roles(&self) -> String {
+    pub(crate) fn roles(&self) -> String {
         let role = |(id, node): (&BrokerId, &Node)| {
             format!(
                 "{id} is {} in epoch {}",
@@ -506,7 +510,7 @@ impl Nodes {
 }
 
 /// The values of all batches that are not control batches.
-pub fn values(bytes: &Bytes) -> Vec<String> {
+pub(crate) fn values(bytes: &Bytes) -> Vec<String> {
     let data = batches(bytes)
         .map_while(Result::ok)
         .filter(|(header, _)| !header.is_control());

@@ -49,7 +49,7 @@ pub(crate) struct Tails {
 
 impl Tails {
     /// Call this after a log has got the result of a write.
-    pub fn written(&mut self, replicas: &mut Replicas, now: Instant, id: LogId) {
+    pub(crate) fn written(&mut self, replicas: &mut Replicas, now: Instant, id: LogId) {
         let Some(partition) = replicas.partitions.get_mut(&id) else {
             return;
         };
@@ -92,7 +92,7 @@ impl Tails {
     }
 
     /// Forgets a log that was deleted.
-    pub fn forget(&mut self, id: LogId) {
+    pub(crate) fn forget(&mut self, id: LogId) {
         self.size -= self.sizes.remove(&id).unwrap_or_default().0;
         self.periods.remove(&id);
     }

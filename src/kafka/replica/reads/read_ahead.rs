@@ -58,7 +58,7 @@ pub(crate) enum Prefetched {
 
 impl ReadAhead {
     /// Finds the records from `from` on for `waiter` (a fetch and the index of its entry).
-    pub fn claim(
+    pub(crate) fn claim(
         &mut self,
         log: LogId,
         edition: u64,
@@ -101,7 +101,7 @@ impl ReadAhead {
 
     /// A fetch got the records from `from` to `next` out of `chunks`. Keeps the rest, and reads
     /// more if needed.
-    pub fn read_on(
+    pub(crate) fn read_on(
         &mut self,
         replicas: &mut Replicas,
         turn: &mut Turn<'_>,
@@ -154,7 +154,7 @@ impl ReadAhead {
 
     /// Storage has completed a read-ahead. Returns the fetch that waits for it, if there is one,
     /// and the result for it.
-    pub fn ended(&mut self, id: u64, result: IoResult) -> Option<((u64, usize), IoResult)> {
+    pub(crate) fn ended(&mut self, id: u64, result: IoResult) -> Option<((u64, usize), IoResult)> {
         let at = self.streams.iter().position(|stream| stream.id == id)?;
         let mut stream = self.streams.remove(at).filter(|stream| !stream.lent)?;
         let result = match result {

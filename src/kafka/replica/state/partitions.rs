@@ -23,28 +23,28 @@ fn key_and_index(log: &LogId) -> (LogId, usize) {
 }
 
 impl Partitions {
-    pub fn get(&self, log: &LogId) -> Option<&Partition> {
+    pub(crate) fn get(&self, log: &LogId) -> Option<&Partition> {
         let (topic, at) = key_and_index(log);
         self.0.get(&topic)?.get(at)?.as_deref()
     }
 
-    pub fn get_mut(&mut self, log: &LogId) -> Option<&mut Partition> {
+    pub(crate) fn get_mut(&mut self, log: &LogId) -> Option<&mut Partition> {
         let (topic, at) = key_and_index(log);
         self.0.get_mut(&topic)?.get_mut(at)?.as_deref_mut()
     }
 
-    pub fn contains_key(&self, log: &LogId) -> bool {
+    pub(crate) fn contains_key(&self, log: &LogId) -> bool {
         self.get(log).is_some()
     }
 
-    pub fn insert(&mut self, log: LogId, partition: Partition) {
+    pub(crate) fn insert(&mut self, log: LogId, partition: Partition) {
         let (topic, at) = key_and_index(&log);
         let replicas = self.0.entry(topic).or_default();
         replicas.resize_with(replicas.len().max(at + 1), || None);
         replicas[at] = Some(Box::new(partition));
     }
 
-    pub fn remove(&mut self, log: &LogId) -> Option<Partition> {
+    pub(crate) fn remove(&mut self, log: &LogId) -> Option<Partition> {
         let (topic, at) = key_and_index(log);
         let replicas = self.0.get_mut(&topic)?;
         let removed = replicas.get_mut(at)?.take()?;
@@ -55,11 +55,11 @@ impl Partitions {
         Some(*removed)
     }
 
-    pub fn values(&self) -> impl Iterator<Item = &Partition> {
+    pub(crate) fn values(&self) -> impl Iterator<Item = &Partition> {
         self.0.values().flatten().filter_map(Option::as_deref)
     }
 
-    pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
+    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
         self.0
             .values_mut()
             .flatten()

@@ -33,8 +33,8 @@ use tabmq_protocol::{
 };
 use tabmq_sim::storage::FaultyStorage;
 
-pub const HOP: Duration = Duration::from_millis(1);
-pub const STORAGE: Duration = Duration::from_millis(2);
+pub(crate) const HOP: Duration = Duration::from_millis(1);
+pub(crate) const STORAGE: Duration = Duration::from_millis(2);
 /// Reply tokens of clients' requests begin here.
 const CLIENT_TOKENS: u64 = 1_000_000;
 
@@ -78,7 +78,7 @@ enum Stream {
     Metadata(BrokerId),
 }
 
-pub struct Node {
+pub(crate) struct Node {
     pub manager: ReplicaManager,
     pub fx: Effects,
     life: u64,
@@ -95,7 +95,7 @@ struct Waiting {
     reply: Option<PeerResult>,
 }
 
-pub struct Cluster {
+pub(crate) struct Cluster {
     pub now: Instant,
     pub nodes: BTreeMap<BrokerId, Node>,
     pub storages: BTreeMap<BrokerId, FaultyStorage>,
@@ -128,11 +128,11 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    pub fn new(brokers: i32) -> Self {
+    pub(crate) fn new(brokers: i32) -> Self {
         Self::with_config(brokers, |_| {})
     }
 
-    pub fn with_config(brokers: i32, configure: fn(&mut BrokerConfig)) -> Self {
+    pub(crate) fn with_config(brokers: i32, configure: fn(&mut BrokerConfig)) -> Self {
         let mut cluster = Cluster {
             now: Instant(1_000_000),
             nodes: BTreeMap::new(),
@@ -166,14 +166,14 @@ impl Cluster {
         cluster
     }
 
-    pub fn config(&self, id: BrokerId) -> BrokerConfig {
+    pub(crate) fn config(&self, id: BrokerId) -> BrokerConfig {
         let mut config = BrokerConfig::new(Profile::Lab, id, vec![BrokerId(1)]);
         (self.configure)(&mut config);
         config
     }
 
     /// Starts a broker with its storage and the current metadata.
-    pub fn start(&mut self, id: BrokerId) {
+    pub(crate) fn start(&mut self, id: BrokerId) {
         self.lives += 1;
         *self.starts.entry(id).or_default() += 1;
         let config = self.config(id);
@@ -204,7 +204,7 @@ impl Cluster {
     }
 
     /// Crashes a broker: writes that are not durable are lost, and its peers' requests fail.
-    pub fn crash(&mut self, id: BrokerId) {
+    pub(crate) fn crash(&mut self, id: BrokerId) {
         self.nodes.remove(&id);
         let gone: Vec<_> = self
             .connections
@@ -252,12 +252,12 @@ impl Cluster {
         }
     }
 
-    pub fn ids(&self) -> Vec<BrokerId> {
+    pub(crate) fn ids(&self) -> Vec<BrokerId> {
         self.nodes.keys().copied().collect()
     }
 
     /// Gives one input to a broker, and delivers its effects.
-    pub fn with<R>(
+    pub(crate) fn with<R>(
         &mut self,
         id: BrokerId,
         input: impl FnOnce(&mut ReplicaManager, &mut Turn<'_>) -> R,
@@ -595,7 +595,7 @@ impl Cluster {
     }
 
     /// Sends a partition's state to every broker.
-    pub fn publish(&mut self, log: LogId) {
+    pub(crate) fn publish(&mut self, log: LogId) {
         let spec = self.specs.get(&log).unwrap().clone();
         for id in self.ids() {
             let spec = spec.clone();
@@ -620,13 +620,18 @@ impl Cluster {
 
     /// Creates a topic with one partition. The first of `replicas` is the leader; all are in the
     /// ISR.
-    pub fn create(&mut self, topic: &str, replicas: &[i32], min_isr: usize) -> TopicPartition {
+    pub(crate) fn create(
+        &mut self,
+        topic: &str,
+        replicas: &[i32],
+        min_isr: usize,
+    ) -> TopicPartition {
         self.create_with(topic, replicas, |config| {
             config.min_insync_replicas = min_isr
         })
     }
 
-    pub fn create_with(
+    pub(crate) fn create_with(
         &mut self,
         topic: &str,
         replicas: &[i32],
@@ -653,7 +658,7 @@ impl Cluster {
     }
 
     /// Changes a partition as the controller would: both epochs rise.
-    pub fn elect(&mut self, tp: &TopicPartition, leader: Option<i32>, isr: &[i32]) {
+    pub(crate) fn elect(&mut self, tp: &TopicPartition, leader: Option<i32>, isr: &[i32]) {
         let log = log_of(tp);
         let spec = self.specs.get_mut(&log).unwrap();
         spec.leader = leader.map(BrokerId);
@@ -664,7 +669,7 @@ impl Cluster {
     }
 
     /// Gives a partition other replicas. Its leader stays, in a new epoch.
-    pub fn reassign(&mut self, tp: &TopicPartition, replicas: &[i32], isr: &[i32]) {
+    pub(crate) fn reassign(&mut self, tp: &TopicPartition, replicas: &[i32], isr: &[i32]) {
         let spec = self.specs.get_mut(&log_of(tp)).unwrap();
         spec.replicas = replicas.iter().map(|id| BrokerId(*id)).collect();
         let leader = spec.leader.map(|id| id.0);
@@ -673,7 +678,7 @@ impl Cluster {
 
     /// Cuts or restores the link between two brokers. Messages on a cut link are lost, in both
     /// directions.
-    pub fn set_cut(&mut self, a: i32, b: i32, cut: bool) {
+    pub(crate) fn set_cut(&mut self, a: i32, b: i32, cut: bool) {
         for pair in [(BrokerId(a), BrokerId(b)), (BrokerId(b), BrokerId(a))] {
             if cut {
                 self.cut.insert(pair);
@@ -684,7 +689,7 @@ impl Cluster {
     }
 
     /// Holds back a broker's storage operations, or releases them.
-    pub fn hold_storage(&mut self, id: i32, hold: bool) {
+    pub(crate) fn hold_storage(&mut self, id: i32, hold: bool) {
         let node = self.nodes.get_mut(&BrokerId(id)).unwrap();
         let life = node.life;
         let held = if hold {
@@ -709,7 +714,7 @@ impl Cluster {
     }
 
     /// Completes the operations that are held back as one transaction, and returns them.
-    pub fn commit_held(&mut self, id: BrokerId) -> Vec<IoOp> {
+    pub(crate) fn commit_held(&mut self, id: BrokerId) -> Vec<IoOp> {
         let held = self.nodes.get_mut(&id).unwrap().held.take().unwrap();
         let storage = self.storages.get_mut(&id).unwrap();
         let results = held
@@ -721,30 +726,35 @@ impl Cluster {
     }
 
     /// Operations held so far stay held; later ones are not held.
-    pub fn release_later_storage(&mut self, id: i32) {
+    pub(crate) fn release_later_storage(&mut self, id: i32) {
         let node = self.nodes.get_mut(&BrokerId(id)).unwrap();
         node.kept = node.held.take().unwrap_or_default();
     }
 
-    pub fn run_for(&mut self, ms: u64) {
+    pub(crate) fn run_for(&mut self, ms: u64) {
         let until = self.now + Duration::from_millis(ms);
         while self.step(until) {}
     }
 
     /// Runs until the condition holds. Panics after `limit_ms`.
-    pub fn run_until(&mut self, limit_ms: u64, what: &str, mut done: impl FnMut(&Cluster) -> bool) {
+    pub(crate) fn run_until(
+        &mut self,
+        limit_ms: u64,
+        what: &str,
+        mut done: impl FnMut(&Cluster) -> bool,
+    ) {
         let until = self.now + Duration::from_millis(limit_ms);
         while !done(self) {
             assert!(self.step(until), "not within {limit_ms} ms: {what}");
         }
     }
 
-    pub fn status(&self, id: i32, tp: &TopicPartition) -> ReplicaStatus {
+    pub(crate) fn status(&self, id: i32, tp: &TopicPartition) -> ReplicaStatus {
         self.nodes[&BrokerId(id)].manager.status(tp).unwrap()
     }
 
     /// The values of the records in a replica's storage.
-    pub fn stored(&self, id: i32, tp: &TopicPartition) -> Vec<String> {
+    pub(crate) fn stored(&self, id: i32, tp: &TopicPartition) -> Vec<String> {
         let chunks = self.storages[&BrokerId(id)].chunks(log_of(tp));
         chunks
             .iter()
@@ -753,7 +763,7 @@ impl Cluster {
     }
 
     /// Sends a client's request. `reply` returns the response.
-    pub fn send(&mut self, to: i32, version: i16, body: impl Into<Request>) -> ReplyToken {
+    pub(crate) fn send(&mut self, to: i32, version: i16, body: impl Into<Request>) -> ReplyToken {
         let body = body.into();
         let is_client = !self.sends_as_broker;
         self.tokens += 1;
@@ -770,7 +780,7 @@ impl Cluster {
     }
 
     /// The response, if there is one, encoded and decoded in `version`.
-    pub fn reply(&self, token: ReplyToken, version: i16) -> Option<Response> {
+    pub(crate) fn reply(&self, token: ReplyToken, version: i16) -> Option<Response> {
         match self.replies.get(&token)? {
             Reply::Response(response) => {
                 let bytes = encode_response(version, 7, response.clone()).unwrap();
@@ -785,7 +795,7 @@ impl Cluster {
     }
 
     /// Sends a produce of one batch.
-    pub fn produce(
+    pub(crate) fn produce(
         &mut self,
         to: i32,
         tp: &TopicPartition,
@@ -796,7 +806,7 @@ impl Cluster {
     }
 
     /// The partition in the response to a produce, if there is one.
-    pub fn produced(&self, token: ReplyToken) -> Option<PartitionProduceResponse> {
+    pub(crate) fn produced(&self, token: ReplyToken) -> Option<PartitionProduceResponse> {
         match self.reply(token, 9)? {
             Response::Produce(response) => {
                 Some(response.responses[0].partition_responses[0].clone())
@@ -806,7 +816,7 @@ impl Cluster {
     }
 
     /// Produces values in one batch, and waits for the response.
-    pub fn produce_and_wait(
+    pub(crate) fn produce_and_wait(
         &mut self,
         to: i32,
         tp: &TopicPartition,
@@ -823,7 +833,7 @@ impl Cluster {
     }
 
     /// A consumer's fetch of one partition.
-    pub fn consume(
+    pub(crate) fn consume(
         &mut self,
         to: i32,
         tp: &TopicPartition,
@@ -833,7 +843,10 @@ impl Cluster {
         self.send(to, 11, fetch_request(tp, offset, max_wait_ms))
     }
 
-    pub fn fetched(&self, token: ReplyToken) -> Option<messages::fetch_response::PartitionData> {
+    pub(crate) fn fetched(
+        &self,
+        token: ReplyToken,
+    ) -> Option<messages::fetch_response::PartitionData> {
         match self.reply(token, 11)? {
             Response::Fetch(response) => {
                 assert_eq!((response.error_code, response.session_id), (0, 0));
@@ -844,7 +857,7 @@ impl Cluster {
     }
 
     /// ListOffsets of one partition: (error, offset, timestamp).
-    pub fn list_offsets(
+    pub(crate) fn list_offsets(
         &mut self,
         to: i32,
         tp: &TopicPartition,
@@ -884,25 +897,25 @@ fn over_the_wire(body: Request) -> Request {
     decode_request(bytes.slice(4..)).unwrap().body
 }
 
-pub fn topic_id(topic: &str) -> TopicId {
+pub(crate) fn topic_id(topic: &str) -> TopicId {
     let number = topic
         .bytes()
         .fold(7u128, |number, byte| number * 31 + u128::from(byte));
     TopicId(Uuid::from_u128(number))
 }
 
-pub fn log_of(tp: &TopicPartition) -> LogId {
+pub(crate) fn log_of(tp: &TopicPartition) -> LogId {
     LogId {
         topic_id: topic_id(tp.topic.as_str()),
         partition: tp.partition,
     }
 }
 
-pub fn wire_name(tp: &TopicPartition) -> messages::TopicName {
+pub(crate) fn wire_name(tp: &TopicPartition) -> messages::TopicName {
     messages::TopicName(StrBytes::from_string(tp.topic.to_string()))
 }
 
-pub fn produce_request(
+pub(crate) fn produce_request(
     tp: &TopicPartition,
     acks: i16,
     timeout_ms: i32,
@@ -920,7 +933,7 @@ pub fn produce_request(
         .with_topic_data(vec![topic])
 }
 
-pub fn fetch_request(tp: &TopicPartition, offset: i64, max_wait_ms: i32) -> FetchRequest {
+pub(crate) fn fetch_request(tp: &TopicPartition, offset: i64, max_wait_ms: i32) -> FetchRequest {
     let partition = FetchPartition::default()
         .with_partition(tp.partition.0)
         .with_fetch_offset(offset)
@@ -935,11 +948,11 @@ pub fn fetch_request(tp: &TopicPartition, offset: i64, max_wait_ms: i32) -> Fetc
         .with_topics(vec![topic])
 }
 
-pub fn batch_of(values: &[&str]) -> Bytes {
+pub(crate) fn batch_of(values: &[&str]) -> Bytes {
     batch_at(values, 1_000_000)
 }
 
-pub fn batch_at(values: &[&str], timestamp: i64) -> Bytes {
+pub(crate) fn batch_at(values: &[&str], timestamp: i64) -> Bytes {
     let mut batch = BatchBuilder::new(BatchOptions::default());
     for (i, value) in values.iter().enumerate() {
         batch.push(timestamp + i as i64, None, Some(value.as_bytes()), &[]);
@@ -947,7 +960,7 @@ pub fn batch_at(values: &[&str], timestamp: i64) -> Bytes {
     batch.build()
 }
 
-pub fn idempotent_batch(values: &[&str], sequence: i32) -> Bytes {
+pub(crate) fn idempotent_batch(values: &[&str], sequence: i32) -> Bytes {
     let producer = Some((ProducerId(7), ProducerEpoch(0), sequence));
     let mut batch = BatchBuilder::new(BatchOptions {
         producer,
@@ -960,7 +973,7 @@ pub fn idempotent_batch(values: &[&str], sequence: i32) -> Bytes {
 }
 
 /// The values of the records in `bytes`, which has whole batches.
-pub fn values(bytes: &Bytes) -> Vec<String> {
+pub(crate) fn values(bytes: &Bytes) -> Vec<String> {
     let mut values = Vec::new();
     for entry in batch::batches(bytes) {
         let (_, range) = entry.unwrap();
@@ -971,7 +984,7 @@ pub fn values(bytes: &Bytes) -> Vec<String> {
     values
 }
 
-pub fn offsets(status: &ReplicaStatus) -> (i64, i64, i64) {
+pub(crate) fn offsets(status: &ReplicaStatus) -> (i64, i64, i64) {
     let Offset(durable) = status.durable_end;
     (status.high_watermark.0, durable, status.log_end.0)
 }

@@ -28,7 +28,7 @@ pub(super) struct Frames {
 }
 
 impl Frames {
-    pub fn push(&mut self, bytes: Bytes) {
+    pub(crate) fn push(&mut self, bytes: Bytes) {
         if self.held.is_empty() {
             self.held = bytes.into();
         } else {
@@ -36,12 +36,12 @@ impl Frames {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.held.is_empty()
     }
 
     /// Moves the bytes to `to`, up to the first frame that `stops`, or whose head is incomplete.
-    pub fn pass(&mut self, stops: impl Fn(Head) -> bool, to: &mut VecDeque<Bytes>) {
+    pub(crate) fn pass(&mut self, stops: impl Fn(Head) -> bool, to: &mut VecDeque<Bytes>) {
         let mut at = self.left;
         while let Some(head) = self.head_at(at).filter(|head| !stops(*head)) {
             at += head.length;
@@ -52,7 +52,7 @@ impl Frames {
     }
 
     /// Moves all bytes to `to`. The frames can't be followed afterwards.
-    pub fn pass_all(&mut self, to: &mut VecDeque<Bytes>) {
+    pub(crate) fn pass_all(&mut self, to: &mut VecDeque<Bytes>) {
         self.pass_bytes(self.held.len(), to);
     }
 
@@ -70,12 +70,12 @@ impl Frames {
     }
 
     /// The head of the frame at which `pass` has stopped.
-    pub fn head(&self) -> Option<Head> {
+    pub(crate) fn head(&self) -> Option<Head> {
         self.head_at(0)
     }
 
     /// Removes that frame if all of it has arrived, and returns it without its length prefix.
-    pub fn take(&mut self, head: Head) -> Option<Bytes> {
+    pub(crate) fn take(&mut self, head: Head) -> Option<Bytes> {
         let length = usize::try_from(head.length)
             .ok()
             .filter(|length| *length <= self.held.len())?;

@@ -32,7 +32,7 @@ pub(super) struct ProofSent {
 
 impl FirstMessageSent {
     /// Starts an exchange, and returns it with the client's first message.
-    pub fn new(mechanism: ScramMechanism, username: &str, nonce: String) -> (Self, String) {
+    pub(crate) fn new(mechanism: ScramMechanism, username: &str, nonce: String) -> (Self, String) {
         let first_bare = format!("n={},r={nonce}", escape_name(username));
         let first = format!("{GS2_HEADER}{first_bare}");
         (
@@ -46,7 +46,7 @@ impl FirstMessageSent {
     }
 
     /// Checks the broker's first message.
-    pub fn challenged(self, message: &[u8]) -> Result<ChallengeReceived, String> {
+    pub(crate) fn challenged(self, message: &[u8]) -> Result<ChallengeReceived, String> {
         let not_for_this_login = "the broker's challenge is not one for this login";
         let message = str::from_utf8(message).map_err(|_| not_for_this_login)?;
         let (nonces, salt, count) = attributes(message).ok_or(not_for_this_login)?;
@@ -95,7 +95,7 @@ fn attributes(message: &str) -> Option<(&str, Vec<u8>, u64)> {
 
 impl ChallengeReceived {
     /// Computes the proof, and returns the next state with the client's last message.
-    pub fn prove(self, salted_password: &Secret) -> (ProofSent, String) {
+    pub(crate) fn prove(self, salted_password: &Secret) -> (ProofSent, String) {
         let mechanism = self.mechanism;
         let signed = self.auth_message.as_bytes();
         let proof = to_base64(&mechanism.client_proof(salted_password, signed));
@@ -109,7 +109,7 @@ impl ChallengeReceived {
 
 impl ProofSent {
     /// Checks that the author of the broker's last message knows the password.
-    pub fn verify(self, message: &[u8]) -> Result<(), String> {
+    pub(crate) fn verify(self, message: &[u8]) -> Result<(), String> {
         let message = String::from_utf8_lossy(message);
         if let Some(error) = message.strip_prefix("e=") {
             return Err(error.into());

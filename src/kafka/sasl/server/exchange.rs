@@ -54,7 +54,7 @@ pub(super) struct Challenge {
 }
 
 impl Exchange {
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         token: &[u8],
         users: &ConfiguredUsers,

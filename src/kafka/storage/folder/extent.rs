@@ -36,13 +36,13 @@ use tabmq_log::io::{Chunk, IoError};
 use tabmq_protocol::batch::MAGIC_AT;
 use tabmq_protocol::checksum::crc32c;
 
-pub const HEAD_BYTES: u32 = 16;
-pub const LABEL_BYTES: u32 = HEAD_BYTES + 24;
+pub(crate) const HEAD_BYTES: u32 = 16;
+pub(crate) const LABEL_BYTES: u32 = HEAD_BYTES + 24;
 const LABEL_BASE: Offset = Offset(-1);
 
 /// Consecutive chunks of a log in a data file, with their range of bytes there.
 #[derive(Debug, Clone, Copy)]
-pub struct Extent {
+pub(crate) struct Extent {
     pub first: Offset,
     pub last: Offset,
     pub file: FileId,
@@ -51,7 +51,7 @@ pub struct Extent {
 }
 
 /// A chunk with its position in the file.
-pub struct PositionedChunk {
+pub(crate) struct PositionedChunk {
     pub chunk: Chunk,
     pub start: u32,
     pub end: u32,
@@ -60,7 +60,7 @@ pub struct PositionedChunk {
 impl Extent {
     /// Decodes what `to_chunk` has written. It checks nothing, because the index entry had a
     /// checksum.
-    pub fn of(indexed: &Chunk) -> Extent {
+    pub(crate) fn of(indexed: &Chunk) -> Extent {
         let mut bytes = &indexed.bytes[..];
         let file = FileId(bytes.get_u32());
         let start = bytes.get_u32();
@@ -75,7 +75,7 @@ impl Extent {
     }
 
     /// The extent as the index stores it.
-    pub fn to_chunk(self) -> Chunk {
+    pub(crate) fn to_chunk(self) -> Chunk {
         let mut bytes = Vec::with_capacity(20);
         for number in [self.file.0, self.start, self.end] {
             bytes.put_u32(number);
@@ -89,7 +89,7 @@ impl Extent {
 
     /// Reads the extent's chunks. The bytes from a damaged head to the next intact one are returned
     /// as one chunk, which the log then checks.
-    pub fn read(self, files: &mut dyn Files) -> Result<Vec<PositionedChunk>, IoError> {
+    pub(crate) fn read(self, files: &mut dyn Files) -> Result<Vec<PositionedChunk>, IoError> {
         let mut bytes = vec![0; (self.end - self.start) as usize];
         files.read(self.file, self.start.into(), &mut bytes)?;
         let mut rest = Bytes::from(bytes);
@@ -139,7 +139,7 @@ impl Extent {
     }
 
     /// The part of this extent that consists of `chunks`; `None` if there are none.
-    pub fn part(self, chunks: &[PositionedChunk]) -> Option<Extent> {
+    pub(crate) fn part(self, chunks: &[PositionedChunk]) -> Option<Extent> {
         let first = chunks.first()?;
         let last = chunks.last()?;
         let start = first.start;
@@ -155,7 +155,7 @@ impl Extent {
 }
 
 /// Adds the head of a chunk.
-pub fn put_head(to: &mut Vec<u8>, chunk: &Chunk) {
+pub(crate) fn put_head(to: &mut Vec<u8>, chunk: &Chunk) {
     let start = to.len();
     to.put_i64(chunk.base.0);
     to.put_u32(chunk.bytes.len() as u32);
@@ -163,7 +163,7 @@ pub fn put_head(to: &mut Vec<u8>, chunk: &Chunk) {
 }
 
 /// The first bytes of a log's data file.
-pub fn label(log: LogId) -> Vec<u8> {
+pub(crate) fn label(log: LogId) -> Vec<u8> {
     let mut label = Vec::new();
     let mut body = log.topic_id.0.as_bytes().to_vec();
     body.put_i32(log.partition.0);
@@ -180,7 +180,7 @@ pub fn label(log: LogId) -> Vec<u8> {
 }
 
 /// The log of the data file that begins with these bytes, if it has a whole label.
-pub fn labelled(bytes: &[u8]) -> Option<LogId> {
+pub(crate) fn labelled(bytes: &[u8]) -> Option<LogId> {
     let (topic_id, mut rest) = bytes.get(HEAD_BYTES as usize..)?.split_first_chunk()?;
     let partition = PartitionIndex(rest.try_get_i32().ok()?);
     let log = LogId {
@@ -191,12 +191,12 @@ pub fn labelled(bytes: &[u8]) -> Option<LogId> {
 }
 
 /// The base of the first chunk, and its size with the head. `None` unless all of it is there.
-pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
+pub(crate) fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
     read_head(bytes).filter(|(_, size)| *size <= bytes.len())
 }
 
 /// True if the bytes are no more than the beginning of a chunk.
-pub fn is_torn(bytes: &[u8]) -> bool {
+pub(crate) fn is_torn(bytes: &[u8]) -> bool {
     read_head(bytes).map_or(HEAD_BYTES as usize, |(_, size)| size) > bytes.len()
 }
 

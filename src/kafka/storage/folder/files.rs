@@ -8,13 +8,13 @@ pub struct FileId(pub u32);
 
 impl FileId {
     /// The index.
-    pub const INDEX: FileId = FileId(0);
+    pub(crate) const INDEX: FileId = FileId(0);
     /// An index that is being written, and then replaces the other.
-    pub const NEXT_INDEX: FileId = FileId(1);
+    pub(crate) const NEXT_INDEX: FileId = FileId(1);
     /// The space that is set aside (`space`).
-    pub const RESERVE: FileId = FileId(2);
+    pub(crate) const RESERVE: FileId = FileId(2);
     /// This file and all above it have chunks.
-    pub const FIRST_DATA: FileId = FileId(3);
+    pub(crate) const FIRST_DATA: FileId = FileId(3);
 }
 
 /// The files of one folder. A full disk is `IoError::QuotaExceeded`. What a call has done outlives

@@ -39,7 +39,7 @@ const SLACK_BYTES: u64 = if cfg!(test) { 512 } else { 1024 * 1024 };
 
 /// A folder's index in memory, with the size of its file.
 #[derive(Default)]
-pub struct Index {
+pub(crate) struct Index {
     pub contents: MemoryStorage,
     size: u64,
     compact_at: u64,
@@ -47,7 +47,7 @@ pub struct Index {
 
 impl Index {
     /// The index of an empty folder.
-    pub fn create(files: &mut dyn Files) -> Result<Index, IoError> {
+    pub(crate) fn create(files: &mut dyn Files) -> Result<Index, IoError> {
         let mut index = Index::default();
         index.compact(files)?;
         Ok(index)
@@ -55,7 +55,7 @@ impl Index {
 
     /// Reads a file of `size` bytes, and changes nothing. Also returns how many bytes of each data
     /// file its entries have listed, including what later entries have deleted.
-    pub fn open(
+    pub(crate) fn open(
         files: &mut dyn Files,
         size: u64,
     ) -> Result<(Index, SortedMap<FileId, u32>), IoError> {
@@ -91,7 +91,7 @@ impl Index {
     }
 
     /// Removes a torn entry from the end of a file of `size` bytes.
-    pub fn cut_torn(&self, files: &mut dyn Files, size: u64) -> Result<(), IoError> {
+    pub(crate) fn cut_torn(&self, files: &mut dyn Files, size: u64) -> Result<(), IoError> {
         if size > self.size {
             files.truncate(FileId::INDEX, self.size)
         } else {
@@ -99,13 +99,17 @@ impl Index {
         }
     }
 
-    pub fn commit(&mut self, files: &mut dyn Files, changes: &[Change]) -> Result<(), IoError> {
+    pub(crate) fn commit(
+        &mut self,
+        files: &mut dyn Files,
+        changes: &[Change],
+    ) -> Result<(), IoError> {
         let mut entry = Vec::new();
         put_changes(&mut entry, changes);
         self.append_entry(files, &entry)
     }
 
-    pub fn commit_small_value(
+    pub(crate) fn commit_small_value(
         &mut self,
         files: &mut dyn Files,
         key: &str,
@@ -117,7 +121,7 @@ impl Index {
     }
 
     /// Compacts the file if most of it is outdated. After a failure the old file stays in use.
-    pub fn tidy(&mut self, files: &mut dyn Files) {
+    pub(crate) fn tidy(&mut self, files: &mut dyn Files) {
         if self.size > self.compact_at && self.compact(files).is_err() {
             let _ = files.remove(FileId::NEXT_INDEX);
             self.compact_at = self.size + SLACK_BYTES;

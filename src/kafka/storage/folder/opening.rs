@@ -54,7 +54,8 @@ pub(super) struct Findings {
 
 impl Folder {
     /// Opens a folder, which may be empty: `inspect`, and then `repair`.
-    pub fn open(files: Box<dyn Files>, is_only_voter: bool) -> Result<Folder, IoError> {
+    #[cfg(test)]
+    pub(crate) fn open(files: Box<dyn Files>, is_only_voter: bool) -> Result<Folder, IoError> {
         let mut folder = Folder::inspect(files, is_only_voter)?;
         folder.repair()?;
         Ok(folder)

@@ -5,11 +5,11 @@ use crate::space::{PARTS, Space};
 use tabmq_base::rng::Rng;
 use tabmq_log::io::IoError;
 
-pub const PART_BYTES: u64 = if cfg!(test) { 1024 } else { 1024 * 1024 };
+pub(crate) const PART_BYTES: u64 = if cfg!(test) { 1024 } else { 1024 * 1024 };
 
 /// The state of a folder that opens with a reserve of `size` bytes. If the reserve is incomplete,
 /// as in a new folder, this tries to fill it.
-pub fn found(files: &mut dyn Files, size: u64) -> Space {
+pub(crate) fn found(files: &mut dyn Files, size: u64) -> Space {
     match size / PART_BYTES {
         0 => restored(files, Space::AllSpent, 0),
         1 => restored(files, Space::HalfSpent, 0),
@@ -19,7 +19,7 @@ pub fn found(files: &mut dyn Files, size: u64) -> Space {
 
 /// Sets the whole reserve aside, if one more part and `wanted_bytes` remain free after that.
 /// Returns the new state.
-pub fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space {
+pub(crate) fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space {
     let from = size_in(space);
     let to = (PARTS as u64 + 1) * PART_BYTES;
     // Check the free space before writing: even a write that fails would briefly occupy the space
@@ -39,7 +39,7 @@ pub fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space
 }
 
 /// Shortens the reserve's file to the size that it has in this state.
-pub fn shrink(files: &mut dyn Files, space: Space) {
+pub(crate) fn shrink(files: &mut dyn Files, space: Space) {
     // If it fails, so does the write that needs the space.
     let _ = files.truncate(FileId::RESERVE, size_in(space));
 }

@@ -33,7 +33,7 @@ const ITEM_BYTES: usize = 12;
 
 /// Splits changes into entries of at most `bytes_max` bytes. A larger change has an entry to
 /// itself.
-pub fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
+pub(crate) fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
     let mut entries = Vec::<Vec<Change>>::new();
     let mut room = 0;
     for change in changes {
@@ -56,7 +56,7 @@ pub fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
 }
 
 /// Encodes changes as one entry.
-pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
+pub(crate) fn encode<'a>(changes: &'a [Change]) -> Bytes {
     let mut entry = vec![0; HEAD_BYTES];
     let mut contents = Vec::new();
     let mut size = 0;
@@ -107,7 +107,7 @@ pub fn decode(entry: &Bytes) -> Vec<Change> {
 }
 
 /// True if the list needs no correction.
-pub fn is_intact(mut entry: &[u8]) -> bool {
+pub(crate) fn is_intact(mut entry: &[u8]) -> bool {
     let (Ok(size), Ok(checksum)) = (entry.try_get_u32(), entry.try_get_u32()) else {
         return false;
     };

@@ -24,7 +24,7 @@ pub(super) struct ClosedSegments(VecDeque<(LogId, Range<Offset>)>);
 impl ClosedSegments {
     /// Queues the segment that `op` closes, if its chunks are small. An append that closes a
     /// segment has that segment's row, followed by the row of the next one.
-    pub fn note(&mut self, op: &IoOp, row_bytes: usize) {
+    pub(crate) fn note(&mut self, op: &IoOp, row_bytes: usize) {
         if let IoOp::Append {
             log, chunks, rows, ..
         } = op

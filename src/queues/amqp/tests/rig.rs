@@ -10,10 +10,10 @@ use crate::Connection;
 use crate::frame::{self, ContentHeader, Kind, PROTOCOL_HEADER, Splitter};
 use crate::method::Method;
 
-pub const NOTHING: [&str; 0] = [];
+pub(crate) const NOTHING: [&str; 0] = [];
 
 /// Each client is an index.
-pub struct Rig {
+pub(crate) struct Rig {
     pub now: Instant,
     pub queues: Queues,
     pub connections: Vec<Connection>,
@@ -23,7 +23,7 @@ pub struct Rig {
 }
 
 impl Rig {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let now = Instant(1_000_000);
         let mut queues = Queues::new(
             now,
@@ -45,7 +45,7 @@ impl Rig {
     }
 
     /// With client 0, whose channel 1 has declared the durable queue `q`.
-    pub fn with_queue() -> Self {
+    pub(crate) fn with_queue() -> Self {
         let mut rig = Self::new();
         let client = rig.open(131_072, 0);
         assert_eq!(
@@ -55,7 +55,7 @@ impl Rig {
         rig
     }
 
-    pub fn accept(&mut self) -> usize {
+    pub(crate) fn accept(&mut self) -> usize {
         let client = self.connections.len();
         self.connections.push(Connection::new(
             self.now,
@@ -66,7 +66,7 @@ impl Rig {
     }
 
     /// A client that has opened channel 1.
-    pub fn open(&mut self, frame_max: u32, heartbeat: u16) -> usize {
+    pub(crate) fn open(&mut self, frame_max: u32, heartbeat: u16) -> usize {
         let client = self.accept();
         assert_eq!(
             self.talk(client, &opening(frame_max, heartbeat))
@@ -77,39 +77,39 @@ impl Rig {
         client
     }
 
-    pub fn send(&mut self, client: usize, bytes: &[u8]) {
+    pub(crate) fn send(&mut self, client: usize, bytes: &[u8]) {
         self.connections[client].receive(self.now, Bytes::copy_from_slice(bytes), &mut self.queues);
         self.run();
     }
 
-    pub fn talk(&mut self, client: usize, bytes: &[u8]) -> Vec<String> {
+    pub(crate) fn talk(&mut self, client: usize, bytes: &[u8]) -> Vec<String> {
         self.send(client, bytes);
         self.read(client)
     }
 
     /// Sends a method on channel 1.
-    pub fn call(&mut self, client: usize, method: Method) -> Vec<String> {
+    pub(crate) fn call(&mut self, client: usize, method: Method) -> Vec<String> {
         self.talk(client, &on(1, method))
     }
 
-    pub fn read(&mut self, client: usize) -> Vec<String> {
+    pub(crate) fn read(&mut self, client: usize) -> Vec<String> {
         summary(self.connections[client].take_bytes())
     }
 
     /// Lets the journal commit from now on.
-    pub fn commit(&mut self) {
+    pub(crate) fn commit(&mut self) {
         self.is_committing = true;
         self.run();
     }
 
     /// Commits the oldest batch that was taken.
-    pub fn committed(&mut self, batch: &[Record]) {
+    pub(crate) fn committed(&mut self, batch: &[Record]) {
         self.queues.committed(self.next_offset);
         self.next_offset += batch.len() as i64;
     }
 
     /// Ticks each connection at its deadlines, and at no other time.
-    pub fn pass(&mut self, ms: u64) {
+    pub(crate) fn pass(&mut self, ms: u64) {
         let end = self.now + Duration::from_millis(ms);
         let next = |rig: &Self| {
             (0..rig.connections.len())
@@ -127,7 +127,7 @@ impl Rig {
         self.run();
     }
 
-    pub fn block(
+    pub(crate) fn block(
         &mut self,
         client: usize,
         reason: Option<&'static str>,
@@ -139,12 +139,12 @@ impl Rig {
     }
 
     /// The ready and the unacknowledged messages of `q`.
-    pub fn counts(&self) -> (u64, u64) {
+    pub(crate) fn counts(&self) -> (u64, u64) {
         let queue = self.queues.queue("/", "q").expect("q exists");
         (queue.ready, queue.unacked)
     }
 
-    pub fn run(&mut self) {
+    pub(crate) fn run(&mut self) {
         loop {
             if let Some(output) = self.queues.pop_output() {
                 let (Output::Barrier(session)
@@ -184,7 +184,7 @@ impl Rig {
 }
 
 /// One line for each method, with its content.
-pub fn summary(bytes: Vec<u8>) -> Vec<String> {
+pub(crate) fn summary(bytes: Vec<u8>) -> Vec<String> {
     let mut splitter = Splitter::default();
     splitter.push(bytes.into());
     let mut lines: Vec<String> = Vec::new();
@@ -277,17 +277,17 @@ fn line(method: Method) -> String {
     format!("{} {details}", method.name())
 }
 
-pub fn text(text: &str) -> Bytes {
+pub(crate) fn text(text: &str) -> Bytes {
     Bytes::copy_from_slice(text.as_bytes())
 }
 
-pub fn on(channel: u16, method: Method) -> Vec<u8> {
+pub(crate) fn on(channel: u16, method: Method) -> Vec<u8> {
     let mut bytes = Vec::new();
     frame::write_method(&mut bytes, channel, &method);
     bytes
 }
 
-pub fn raw(kind: u8, channel: u16, payload: &[u8]) -> Vec<u8> {
+pub(crate) fn raw(kind: u8, channel: u16, payload: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     frame::write_frame(&mut bytes, Kind::of(kind), channel, |to| {
         to.extend_from_slice(payload)
@@ -296,7 +296,7 @@ pub fn raw(kind: u8, channel: u16, payload: &[u8]) -> Vec<u8> {
 }
 
 /// The protocol header and connection.start-ok.
-pub fn login(mechanism: &str, response: &[u8], capabilities: &[&str]) -> Vec<u8> {
+pub(crate) fn login(mechanism: &str, response: &[u8], capabilities: &[&str]) -> Vec<u8> {
     let capabilities = capabilities
         .iter()
         .map(|name| (name, Value::Bool(true)))
@@ -310,7 +310,7 @@ pub fn login(mechanism: &str, response: &[u8], capabilities: &[&str]) -> Vec<u8>
     [PROTOCOL_HEADER.to_vec(), on(0, start_ok)].concat()
 }
 
-pub fn guest() -> Vec<u8> {
+pub(crate) fn guest() -> Vec<u8> {
     login(
         "PLAIN",
         b"\0guest\0guest",
@@ -319,7 +319,7 @@ pub fn guest() -> Vec<u8> {
 }
 
 /// All from the protocol header to channel.open.
-pub fn opening(frame_max: u32, heartbeat: u16) -> Vec<u8> {
+pub(crate) fn opening(frame_max: u32, heartbeat: u16) -> Vec<u8> {
     [
         guest(),
         tune(2047, frame_max, heartbeat),
@@ -329,7 +329,7 @@ pub fn opening(frame_max: u32, heartbeat: u16) -> Vec<u8> {
     .concat()
 }
 
-pub fn tune(channel_max: u16, frame_max: u32, heartbeat: u16) -> Vec<u8> {
+pub(crate) fn tune(channel_max: u16, frame_max: u32, heartbeat: u16) -> Vec<u8> {
     on(
         0,
         Method::ConnectionTuneOk {
@@ -340,7 +340,7 @@ pub fn tune(channel_max: u16, frame_max: u32, heartbeat: u16) -> Vec<u8> {
     )
 }
 
-pub fn open_vhost(name: &str) -> Vec<u8> {
+pub(crate) fn open_vhost(name: &str) -> Vec<u8> {
     on(
         0,
         Method::ConnectionOpen {
@@ -349,7 +349,7 @@ pub fn open_vhost(name: &str) -> Vec<u8> {
     )
 }
 
-pub fn close_connection() -> Vec<u8> {
+pub(crate) fn close_connection() -> Vec<u8> {
     on(
         0,
         Method::ConnectionClose {
@@ -361,7 +361,7 @@ pub fn close_connection() -> Vec<u8> {
     )
 }
 
-pub fn close_channel() -> Method {
+pub(crate) fn close_channel() -> Method {
     Method::ChannelClose {
         reply_code: 200,
         reply_text: text("bye"),
@@ -371,7 +371,7 @@ pub fn close_channel() -> Method {
 }
 
 /// A durable queue; an exclusive one if it has no name.
-pub fn declare(name: &str, arguments: Table) -> Method {
+pub(crate) fn declare(name: &str, arguments: Table) -> Method {
     let queue = text(name);
     let exclusive = name.is_empty();
     let passive = false;
@@ -388,7 +388,7 @@ pub fn declare(name: &str, arguments: Table) -> Method {
     }
 }
 
-pub fn consume(queue: &str, tag: &str, no_ack: bool) -> Method {
+pub(crate) fn consume(queue: &str, tag: &str, no_ack: bool) -> Method {
     let no_local = false;
     let exclusive = false;
     let nowait = false;
@@ -404,14 +404,14 @@ pub fn consume(queue: &str, tag: &str, no_ack: bool) -> Method {
     }
 }
 
-pub fn get(queue: &str) -> Method {
+pub(crate) fn get(queue: &str) -> Method {
     Method::BasicGet {
         queue: text(queue),
         no_ack: false,
     }
 }
 
-pub fn ack(delivery_tag: u64, multiple: bool) -> Method {
+pub(crate) fn ack(delivery_tag: u64, multiple: bool) -> Method {
     Method::BasicAck {
         delivery_tag,
         multiple,
@@ -419,7 +419,7 @@ pub fn ack(delivery_tag: u64, multiple: bool) -> Method {
 }
 
 /// Mandatory, through the default exchange.
-pub fn publish_method(key: &str) -> Method {
+pub(crate) fn publish_method(key: &str) -> Method {
     Method::BasicPublish {
         exchange: Bytes::new(),
         routing_key: text(key),
@@ -429,11 +429,11 @@ pub fn publish_method(key: &str) -> Method {
 }
 
 /// A persistent message on channel 1.
-pub fn publish(key: &str, body: &str) -> Vec<u8> {
+pub(crate) fn publish(key: &str, body: &str) -> Vec<u8> {
     publish_with(key, body, 2, 131_072)
 }
 
-pub fn publish_with(key: &str, body: &str, delivery_mode: u8, frame_max: u32) -> Vec<u8> {
+pub(crate) fn publish_with(key: &str, body: &str, delivery_mode: u8, frame_max: u32) -> Vec<u8> {
     let mut bytes = on(1, publish_method(key));
     let properties = Properties {
         delivery_mode: Some(delivery_mode),
@@ -444,7 +444,7 @@ pub fn publish_with(key: &str, body: &str, delivery_mode: u8, frame_max: u32) ->
 }
 
 /// A header frame of the class `basic` without properties.
-pub fn header(channel: u16, body_size: u64) -> Vec<u8> {
+pub(crate) fn header(channel: u16, body_size: u64) -> Vec<u8> {
     raw(
         2,
         channel,
@@ -452,6 +452,6 @@ pub fn header(channel: u16, body_size: u64) -> Vec<u8> {
     )
 }
 
-pub fn confirm_select() -> Method {
+pub(crate) fn confirm_select() -> Method {
     Method::ConfirmSelect { nowait: false }
 }

@@ -11,7 +11,7 @@ const ULONG: &str = "AMQP_ULONG:";
 const BINARY: &str = "AMQP_BINARY:";
 
 /// `None` for a value that is no id.
-pub fn to_text(id: &Value) -> Option<Bytes> {
+pub(crate) fn to_text(id: &Value) -> Option<Bytes> {
     let has_prefix = |text: &Bytes| {
         [STRING, UUID, ULONG, BINARY]
             .iter()
@@ -28,7 +28,7 @@ pub fn to_text(id: &Value) -> Option<Bytes> {
 }
 
 /// The reverse. What does not fit its prefix stays a string.
-pub fn of_text(id: &Bytes) -> Value {
+pub(crate) fn of_text(id: &Bytes) -> Value {
     let typed = || {
         let text = std::str::from_utf8(id).ok()?;
         let (prefix, rest) = text.split_at(text.find(':')? + 1);
@@ -44,14 +44,14 @@ pub fn of_text(id: &Bytes) -> Value {
 }
 
 /// A string must be UTF-8, or a client may refuse the whole message.
-pub fn string(text: &Bytes) -> Value {
+pub(crate) fn string(text: &Bytes) -> Value {
     match std::str::from_utf8(text) {
         Ok(_) => Value::String(text.clone()),
         Err(_) => Value::string(&*String::from_utf8_lossy(text)),
     }
 }
 
-pub fn uuid(bytes: &[u8; 16]) -> String {
+pub(crate) fn uuid(bytes: &[u8; 16]) -> String {
     [0..4, 4..6, 6..8, 8..10, 10..16]
         .map(|part| hex(&bytes[part]))
         .join("-")

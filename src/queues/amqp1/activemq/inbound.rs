@@ -14,12 +14,12 @@ use crate::sections::{Sections, header, property};
 use crate::stored;
 use crate::types::{Value, code};
 
-pub const JAVA_OBJECT: &str = "application/x-java-serialized-object";
-pub const DEFAULT_PRIORITY: u8 = 4;
+pub(crate) const JAVA_OBJECT: &str = "application/x-java-serialized-object";
+pub(crate) const DEFAULT_PRIORITY: u8 = 4;
 /// The prefix of a property that stands for a message annotation.
-pub const ANNOTATION: &str = "JMS_AMQP_MA_";
+pub(crate) const ANNOTATION: &str = "JMS_AMQP_MA_";
 /// The fields that are properties in JMS.
-pub const PROPERTIES: [(usize, &str); 4] = [
+pub(crate) const PROPERTIES: [(usize, &str); 4] = [
     (property::CONTENT_TYPE, "JMS_AMQP_ContentType"),
     (property::CONTENT_ENCODING, "JMS_AMQP_ContentEncoding"),
     (property::GROUP_ID, fields::GROUP_ID),
@@ -30,13 +30,16 @@ const SHORT_BYTES_MAX: usize = 255;
 /// A key of this many bytes fits in OpenWire, even if OpenWire encodes each byte as three.
 const KEY_BYTES_MAX: usize = u16::MAX as usize / 3;
 
-pub fn malformed(error: crate::Error) -> Error {
+pub(crate) fn malformed(error: crate::Error) -> Error {
     Exception::MessageFormat.because(error.description)
 }
 
 /// Converts a message. Also returns the ranges of its body within the client's bytes. `date` is in
 /// ms since the Unix epoch.
-pub fn read(sections: &Sections, date: i64) -> Result<(JmsMessage, Vec<Range<usize>>), Error> {
+pub(crate) fn read(
+    sections: &Sections,
+    date: i64,
+) -> Result<(JmsMessage, Vec<Range<usize>>), Error> {
     let Sections {
         header,
         properties: fields,
@@ -73,7 +76,7 @@ pub fn read(sections: &Sections, date: i64) -> Result<(JmsMessage, Vec<Range<usi
 
 /// Adds the client's original bytes, and the content type and encoding that RabbitMQ's dialect and
 /// the web UI use.
-pub fn complete(
+pub(crate) fn complete(
     message: &mut Message,
     sections: &Sections,
     cuts: &[Range<usize>],

@@ -18,7 +18,7 @@ const NO_LOCAL: (u64, &str) = (0x468c_0000_0003, "apache.org:no-local-filter:lis
 
 /// What ActiveMQ's dialect keeps of a link.
 #[derive(Debug, Clone)]
-pub struct Link {
+pub(crate) struct Link {
     pub role: Role,
     /// The destination that was made for it.
     temporary: Option<Address>,
@@ -26,7 +26,7 @@ pub struct Link {
 
 /// The purpose for which the client uses a link.
 #[derive(Debug, Clone)]
-pub enum Role {
+pub(crate) enum Role {
     /// Without a destination, each message names its own.
     Producer(Option<Vec<Address>>),
     Consumer(Consumer),
@@ -36,7 +36,7 @@ pub enum Role {
 
 /// The state of a link on which the client receives.
 #[derive(Debug, Clone)]
-pub struct Consumer {
+pub(crate) struct Consumer {
     pub number: ConsumerNumber,
     pub is_presettled: bool,
     pub default_outcome: Outcome,
@@ -148,7 +148,7 @@ impl ActiveMq {
 
 /// The parts of a destination, and its options. A name without a prefix has the kind of the first
 /// part, which is a queue by default.
-pub fn parse_address(text: &str) -> (Vec<Address>, &str) {
+pub(crate) fn parse_address(text: &str) -> (Vec<Address>, &str) {
     let (names, options) = text.split_once('?').unwrap_or((text, ""));
     (
         Address::parse_list(names, Address::parse(names, AddressKind::Queue).kind),

@@ -26,7 +26,7 @@ const ADDED: [&str; 3] = [
 /// The beginning of the properties that schedule a message. The queues remove them when it is due.
 const SCHEDULED: &[u8] = b"AMQ_SCHEDULED_";
 
-pub fn encode(dispatch: &Dispatch, stored: &Message, date: Instant) -> Bytes {
+pub(crate) fn encode(dispatch: &Dispatch, stored: &Message, date: Instant) -> Bytes {
     let message = &dispatch.message;
     let date = date.as_timestamp();
     let mut to = Vec::with_capacity(message.body.len() + 256);
@@ -276,7 +276,7 @@ fn timestamp(ms: i64) -> Value {
 }
 
 /// A value in a map or a stream.
-pub fn of_item(value: &Jms) -> Value {
+pub(crate) fn of_item(value: &Jms) -> Value {
     match value {
         Jms::U16(unit) => Value::Char((*unit).into()),
         Jms::Array(items) => Value::List(items.iter().map(of_item).collect()),

@@ -15,7 +15,7 @@ use crate::types::{Fields, Value, code};
 impl Endpoint {
     /// Sends the SASL outcome. After a refusal, the socket stays open until the client closes it or
     /// draining times out.
-    pub fn answer_login(&mut self, now: Instant, is_accepted: bool, socket: &mut Socket) {
+    pub(crate) fn answer_login(&mut self, now: Instant, is_accepted: bool, socket: &mut Socket) {
         write(
             socket,
             0,
@@ -29,7 +29,7 @@ impl Endpoint {
         }
     }
 
-    pub fn open(
+    pub(crate) fn open(
         &mut self,
         capabilities: &[&str],
         properties: Vec<(Value, Value)>,
@@ -128,7 +128,7 @@ impl Endpoint {
 }
 
 /// Warns of a client that has skipped SASL. It is told no cause, and may retry for ever.
-pub fn warn_of_skipped_login(queues: &mut Queues) {
+pub(crate) fn warn_of_skipped_login(queues: &mut Queues) {
     let text = "refused an AMQP 1.0 client that skipped the login (SASL). Give it a user name: in rhea, the option username.";
     queues.warn("unsupported protocols", "AMQP 1.0 without SASL", text);
 }

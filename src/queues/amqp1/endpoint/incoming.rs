@@ -17,7 +17,7 @@ const WINDOW_RENEWAL: u32 = 1 << 30;
 
 /// An `accepted` disposition, whose range can be extended while it is the output's last frame.
 #[derive(Debug, Clone)]
-pub struct Accepted {
+pub(crate) struct Accepted {
     channel: u16,
     first: u32,
     last: u32,
@@ -28,7 +28,7 @@ pub struct Accepted {
 
 impl Endpoint {
     /// Settles a client's message with this state. Does nothing once the server has detached.
-    pub fn settle(&mut self, link: LinkId, id: u32, state: Value, socket: &mut Socket) {
+    pub(crate) fn settle(&mut self, link: LinkId, id: u32, state: Value, socket: &mut Socket) {
         let Some(channel) = self
             .links
             .get(&link)
@@ -77,14 +77,14 @@ impl Endpoint {
     }
 
     /// Gives the credit that was withheld while `Socket::is_blocked`.
-    pub fn unblock(&mut self, socket: &mut Socket) {
+    pub(crate) fn unblock(&mut self, socket: &mut Socket) {
         for id in Vec::from_iter(self.links.keys().copied()) {
             self.renew(id, socket);
         }
     }
 
     /// True if a client's sender has no credit left.
-    pub fn is_starved(&self) -> bool {
+    pub(crate) fn is_starved(&self) -> bool {
         self.links
             .values()
             .any(|link| !link.is_outgoing && link.is_live() && link.credit == 0)

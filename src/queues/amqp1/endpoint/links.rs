@@ -13,7 +13,7 @@ const SETTLED: u32 = 1;
 impl Endpoint {
     /// Answers an attach, and gives a client's sender its credit. With `is_never_blocked`, the link
     /// gets credit even while publishers are blocked.
-    pub fn accept(
+    pub(crate) fn accept(
         &mut self,
         id: LinkId,
         attach: Attach,
@@ -35,7 +35,7 @@ impl Endpoint {
 
     /// Refuses an attach, ends a link, or answers a `Request::Detach`. Its unsettled messages are
     /// forgotten.
-    pub fn detach(&mut self, id: LinkId, error: Option<&Error>, socket: &mut Socket) {
+    pub(crate) fn detach(&mut self, id: LinkId, error: Option<&Error>, socket: &mut Socket) {
         let Some(link) = self.links.get_mut(&id).filter(|link| !link.is_detached) else {
             return;
         };
@@ -55,7 +55,7 @@ impl Endpoint {
     }
 
     /// Ends the session of this link. Each of its links gets its `Request::Detach`.
-    pub fn end_session(&mut self, id: LinkId, error: &Error, socket: &mut Socket) {
+    pub(crate) fn end_session(&mut self, id: LinkId, error: &Error, socket: &mut Socket) {
         if let Some(channel) = self.links.get(&id).map(|link| link.channel)
             && self.end(channel).is_ok()
         {
@@ -65,17 +65,17 @@ impl Endpoint {
     }
 
     /// False once the link's session has ended, or both sides have detached it.
-    pub fn has_link(&self, id: LinkId) -> bool {
+    pub(crate) fn has_link(&self, id: LinkId) -> bool {
         self.links.contains_key(&id)
     }
 
     /// True from the server's detach until the client's.
-    pub fn has_detached(&self, id: LinkId) -> bool {
+    pub(crate) fn has_detached(&self, id: LinkId) -> bool {
         self.links.get(&id).is_some_and(|link| link.is_detached)
     }
 
     /// Ends a link because of its client's mistake.
-    pub fn fail(&mut self, link: LinkId, error: &Error, socket: &mut Socket) {
+    pub(crate) fn fail(&mut self, link: LinkId, error: &Error, socket: &mut Socket) {
         self.detach(link, Some(error), socket);
         self.requests.push_back(Request::Detach {
             link,

@@ -29,15 +29,15 @@ use crate::frame::{self, Frame};
 use crate::limits::{FRAME_BYTES_MIN, UNSENT_BYTES_MAX};
 use crate::performatives::{Attach, Open, State};
 use crate::types::{Value, code};
-pub use handshake::warn_of_skipped_login;
+pub(crate) use handshake::warn_of_skipped_login;
 use session::{Link, Session};
 
 /// Identifies a link within its connection. Ids start at 1, and are never reused.
-pub type LinkId = u32;
+pub(crate) type LinkId = u32;
 
 /// What a dialect offers.
 #[derive(Debug, Clone)]
-pub struct Offer {
+pub(crate) struct Offer {
     pub channel_max: u16,
     pub handle_max: u32,
     /// The most bytes of a client's message, with all its sections.
@@ -48,7 +48,7 @@ pub struct Offer {
 
 /// What a dialect must do.
 #[derive(Debug, Clone)]
-pub enum Request {
+pub(crate) enum Request {
     /// The client has skipped SASL, and the socket is closed. Call `warn_of_skipped_login`.
     SkippedLogin,
     /// The user and the password, or none for ANONYMOUS. Call `answer_login` before the next
@@ -92,7 +92,7 @@ enum Phase {
 /// The server's end of an AMQP 1.0 connection. It turns frames into `Request`s for a dialect, and
 /// the dialect's calls into frames.
 #[derive(Debug, Clone)]
-pub struct Endpoint {
+pub(crate) struct Endpoint {
     offer: Offer,
     phase: Phase,
     /// The client's limit.
@@ -110,7 +110,7 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    pub fn new(offer: Offer) -> Self {
+    pub(crate) fn new(offer: Offer) -> Self {
         Self {
             offer,
             phase: Phase::SaslHeader,
@@ -126,7 +126,7 @@ impl Endpoint {
     }
 
     /// Handles the next frame. False if the input has no whole one, or is not read any more.
-    pub fn read(&mut self, now: Instant, socket: &mut Socket) -> bool {
+    pub(crate) fn read(&mut self, now: Instant, socket: &mut Socket) -> bool {
         socket.is_open()
             && self.try_read(now, socket).unwrap_or_else(|error| {
                 self.close(Some(&error), socket);
@@ -134,12 +134,12 @@ impl Endpoint {
             })
     }
 
-    pub fn pop_request(&mut self) -> Option<Request> {
+    pub(crate) fn pop_request(&mut self) -> Option<Request> {
         self.requests.pop_front()
     }
 
     /// Closes the socket. The dialect gets no `Detach` for the links that end with it.
-    pub fn close(&mut self, error: Option<&Error>, socket: &mut Socket) {
+    pub(crate) fn close(&mut self, error: Option<&Error>, socket: &mut Socket) {
         if self.phase == Phase::Opening {
             let failed = (
                 Value::symbol("amqp:connection-establishment-failed"),

@@ -16,7 +16,7 @@ const TRANSFER_BYTES_MAX: u32 = 48;
 
 impl Endpoint {
     /// How many messages the link takes now: none while its session's window is closed.
-    pub fn credit(&self, id: LinkId) -> u32 {
+    pub(crate) fn credit(&self, id: LinkId) -> u32 {
         let link = self
             .links
             .get(&id)
@@ -30,12 +30,12 @@ impl Endpoint {
     }
 
     /// True if the client waits for `drained`, which is due when the source has no more messages.
-    pub fn is_draining(&self, id: LinkId) -> bool {
+    pub(crate) fn is_draining(&self, id: LinkId) -> bool {
         self.credit(id) > 0 && self.links.get(&id).is_some_and(|link| link.drains)
     }
 
     /// Uses up the credit if the link `is_draining`, and tells the client.
-    pub fn drained(&mut self, id: LinkId, socket: &mut Socket) {
+    pub(crate) fn drained(&mut self, id: LinkId, socket: &mut Socket) {
         let is_draining = self.is_draining(id);
         if let Some(link) = self.links.get_mut(&id).filter(|_| is_draining) {
             link.delivery_count = link
@@ -50,7 +50,7 @@ impl Endpoint {
     /// Sends a message, which takes one credit. It is sent settled, unless it has a token for
     /// `Request::Settled`. False if it was not sent: the link has no credit, has ended, or ends now
     /// because the message is too large for the client.
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         id: LinkId,
         token: Option<u64>,

@@ -11,11 +11,11 @@ use crate::types::{Value, code};
 
 /// The size of the server's windows. Credit limits what a client sends, so they need only stay
 /// open.
-pub const WINDOW: u32 = i32::MAX as u32;
+pub(crate) const WINDOW: u32 = i32::MAX as u32;
 
 /// An AMQP 1.0 session: its links, its windows and its unsettled deliveries.
 #[derive(Debug, Clone, Default)]
-pub struct Session {
+pub(crate) struct Session {
     pub channel: u16,
     pub handles: SortedMap<u32, LinkId>,
     /// The numbers of the next transfer frames.
@@ -33,7 +33,7 @@ pub struct Session {
 
 /// A delivery to the client whose frames are not all sent.
 #[derive(Debug, Clone)]
-pub struct Outgoing {
+pub(crate) struct Outgoing {
     pub link: LinkId,
     /// `None` if it is sent settled.
     pub token: Option<u64>,
@@ -44,7 +44,7 @@ pub struct Outgoing {
 
 /// An AMQP 1.0 link, with its delivery count and its credit.
 #[derive(Debug, Clone, Default)]
-pub struct Link {
+pub(crate) struct Link {
     pub channel: u16,
     pub handle: u32,
     pub name: String,
@@ -73,7 +73,7 @@ pub struct Link {
 
 /// A client's message whose last frame is still to come.
 #[derive(Debug, Clone)]
-pub struct Partial {
+pub(crate) struct Partial {
     pub id: u32,
     pub is_settled: bool,
     pub transaction: Option<Bytes>,
@@ -81,11 +81,11 @@ pub struct Partial {
 }
 
 impl Session {
-    pub fn has_room(&self) -> bool {
+    pub(crate) fn has_room(&self) -> bool {
         self.window > 0
     }
 
-    pub fn write_flow(&self, link: Option<&Link>, socket: &mut Socket) {
+    pub(crate) fn write_flow(&self, link: Option<&Link>, socket: &mut Socket) {
         let mut fields = [self.next_incoming, WINDOW, self.next_outgoing, WINDOW]
             .map(Value::Uint)
             .to_vec();
@@ -99,14 +99,14 @@ impl Session {
 
 impl Link {
     /// True from the server's attach until either side's detach.
-    pub fn is_live(&self) -> bool {
+    pub(crate) fn is_live(&self) -> bool {
         self.is_attached && !self.is_detached && self.is_closed_by_client.is_none()
     }
 }
 
 /// What is left of a credit or a window that was granted at the count `seen`, if the count is now
 /// `count`.
-pub fn left_of(granted: u32, seen: u32, count: u32) -> u32 {
+pub(crate) fn left_of(granted: u32, seen: u32, count: u32) -> u32 {
     let in_flight = count.wrapping_sub(seen) as i32;
     (i64::from(granted) - i64::from(in_flight)).clamp(0, u32::MAX.into()) as u32
 }

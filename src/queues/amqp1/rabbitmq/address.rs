@@ -7,7 +7,7 @@ use super::convert::text::percent_decoded;
 
 /// What an address names.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Address {
+pub(crate) enum Address {
     /// `is_created`: a link declares it if it is missing.
     Queue { name: Name, is_created: bool },
     /// Without a key, each message's subject is its key.
@@ -16,12 +16,12 @@ pub enum Address {
 
 impl Address {
     /// True for the format that RabbitMQ 4 has deprecated.
-    pub fn is_old(text: &str) -> bool {
+    pub(crate) fn is_old(text: &str) -> bool {
         !text.starts_with("/queues/") && !text.starts_with("/exchanges/")
     }
 
     /// `/queues/Q`, `/exchanges/X/KEY` or `/exchanges/X`.
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         if let Some(queue) = text.strip_prefix("/queues/") {
             let name = decode_name(queue).filter(|name| !name.is_empty())?;
             return Some(Self::Queue {
@@ -39,7 +39,7 @@ impl Address {
     }
 
     /// The old format, in which only `%2F` is an escape.
-    pub fn parse_old(text: &str) -> Option<Self> {
+    pub(crate) fn parse_old(text: &str) -> Option<Self> {
         let unescaped = |text: &str| text.replace("%2F", "/");
         let queue = |name, is_created| Self::Queue {
             name: unescaped(name).into(),
@@ -65,7 +65,7 @@ impl Address {
     }
 
     /// The exchange and the routing key.
-    pub fn into_route(self) -> (Name, Option<Bytes>) {
+    pub(crate) fn into_route(self) -> (Name, Option<Bytes>) {
         match self {
             Self::Queue { name, .. } => (
                 Name::default(),
@@ -77,12 +77,12 @@ impl Address {
 }
 
 /// A step of a path, with its escapes resolved.
-pub fn decode(step: &str) -> Option<Vec<u8>> {
+pub(crate) fn decode(step: &str) -> Option<Vec<u8>> {
     percent_decoded(step.as_bytes()).filter(|_| !step.contains('/'))
 }
 
 /// The name of a queue or an exchange, which has no line breaks.
-pub fn decode_name(step: &str) -> Option<Name> {
+pub(crate) fn decode_name(step: &str) -> Option<Name> {
     String::from_utf8(decode(step)?)
         .ok()
         .filter(|name| !name.contains(['\r', '\n']))

@@ -29,7 +29,7 @@ const OUTCOMES: [&str; 4] = [
 ];
 
 /// Checks one attach frame, and sets up its link.
-pub struct AttachHandler<'a> {
+pub(crate) struct AttachHandler<'a> {
     pub session: SessionId,
     pub vhost: &'a str,
     pub link: &'a mut Link,
@@ -37,7 +37,7 @@ pub struct AttachHandler<'a> {
 }
 
 /// The queue that must exist for this attach.
-pub fn needed_queue(attach: &Attach) -> Option<Name> {
+pub(crate) fn needed_queue(attach: &Attach) -> Option<Name> {
     let terminus = if attach.is_receiver {
         &attach.source
     } else {
@@ -55,7 +55,7 @@ pub fn needed_queue(attach: &Attach) -> Option<Name> {
 
 impl AttachHandler<'_> {
     /// Gives the link its role, and turns the attach into its answer.
-    pub fn run(mut self, attach: &mut Attach) -> Result<(), Refusal> {
+    pub(crate) fn run(mut self, attach: &mut Attach) -> Result<(), Refusal> {
         let terminus = if attach.is_receiver {
             attach.source.take()
         } else {

@@ -9,7 +9,7 @@ use super::{convert, filters};
 use crate::performatives::{Attach, Outcome, Terminus};
 
 /// Adds a consumer without credit, and leaves the source with the filters to echo.
-pub fn begin(
+pub(crate) fn begin(
     session: SessionId,
     queue: &str,
     is_stream: bool,
@@ -76,12 +76,17 @@ pub fn begin(
 }
 
 /// A link's name, truncated to the length of a consumer tag.
-pub fn name(attach: &Attach) -> Bytes {
+pub(crate) fn name(attach: &Attach) -> Bytes {
     Bytes::copy_from_slice(&attach.name.as_bytes()[..attach.name.floor_char_boundary(255)])
 }
 
 /// The default outcome is `released`.
-pub fn settle(session: SessionId, tokens: Vec<u64>, outcome: Option<Outcome>, queues: &mut Queues) {
+pub(crate) fn settle(
+    session: SessionId,
+    tokens: Vec<u64>,
+    outcome: Option<Outcome>,
+    queues: &mut Queues,
+) {
     let deliveries = Vec::from_iter(tokens.into_iter().map(DeliveryId));
     match outcome.unwrap_or(Outcome::Released) {
         Outcome::Accepted => queues.settle(session, &deliveries, tabmq_queues::Outcome::Ack),

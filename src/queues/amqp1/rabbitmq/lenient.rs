@@ -7,7 +7,7 @@ use crate::types::Value;
 const KIND: &str = "requests that RabbitMQ refuses";
 
 /// Warns if a v2 address has a character that must be percent-encoded.
-pub fn warn_of_unescaped(address: &str, queues: &mut Queues) {
+pub(crate) fn warn_of_unescaped(address: &str, queues: &mut Queues) {
     let is_allowed = |it: &char| it.is_ascii_alphanumeric() || "!$%&'()*+,-./:;=@_~".contains(*it);
     if let Some(character) = address.chars().find(|it| !is_allowed(it)) {
         let text = format!(
@@ -20,7 +20,7 @@ pub fn warn_of_unescaped(address: &str, queues: &mut Queues) {
 
 /// Warns of an annotation whose name does not begin with `x-`. Part 3.2.10 of the specification
 /// reserves such names.
-pub fn warn_of_reserved(annotations: &Value, queues: &mut Queues) {
+pub(crate) fn warn_of_reserved(annotations: &Value, queues: &mut Queues) {
     let mut names = annotations
         .entries()
         .iter()
@@ -34,7 +34,7 @@ pub fn warn_of_reserved(annotations: &Value, queues: &mut Queues) {
 }
 
 /// Warns that a receiver has attached with the settle mode `second`.
-pub fn warn_of_mode_second(queues: &mut Queues) {
+pub(crate) fn warn_of_mode_second(queues: &mut Queues) {
     let text = "RabbitMQ refuses an AMQP 1.0 receiver with the settle mode 'second'. Use 'first'.";
     queues.warn(KIND, "settle mode second", text);
 }

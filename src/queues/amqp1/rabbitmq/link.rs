@@ -12,7 +12,7 @@ use crate::performatives::Attach;
 
 /// What RabbitMQ's dialect keeps of a link.
 #[derive(Debug, Clone, Default)]
-pub struct Link {
+pub(crate) struct Link {
     pub role: Role,
     /// One for each barrier that its session has asked for, in their order.
     pub waits: VecDeque<PendingAction>,
@@ -24,7 +24,7 @@ pub struct Link {
 
 /// The purpose for which the client uses a link.
 #[derive(Debug, Clone, Default)]
-pub enum Role {
+pub(crate) enum Role {
     #[default]
     Unattached,
     Publisher(Publisher),
@@ -37,14 +37,14 @@ pub enum Role {
 
 /// The channel and the name that two links to `/management` share.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Pair {
+pub(crate) struct Pair {
     pub channel: u16,
     pub name: Bytes,
 }
 
 /// What a link does when its next barrier returns.
 #[derive(Debug, Clone)]
-pub enum PendingAction {
+pub(crate) enum PendingAction {
     /// The request names a queue that may be a new Kafka topic. The connection is not read until it
     /// is handled.
     Topic(Request),

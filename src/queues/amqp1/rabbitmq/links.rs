@@ -25,7 +25,7 @@ use crate::performatives::{Attach, accepted};
 const READY_BYTES_MAX: usize = 64 << 10;
 
 /// What a call works with.
-pub struct Context<'a> {
+pub(crate) struct Context<'a> {
     pub now: Instant,
     pub endpoint: &'a mut Endpoint,
     pub socket: &'a mut Socket,
@@ -34,7 +34,7 @@ pub struct Context<'a> {
 
 /// The links of an open connection.
 #[derive(Debug, Clone)]
-pub struct Links {
+pub(crate) struct Links {
     pub connection: ConnectionId,
     pub vhost: Name,
     all: SortedMap<LinkId, Link>,
@@ -51,7 +51,7 @@ pub struct Links {
 }
 
 impl Links {
-    pub fn new(connection: ConnectionId) -> Self {
+    pub(crate) fn new(connection: ConnectionId) -> Self {
         Self {
             connection,
             vhost: Name::default(),
@@ -64,26 +64,26 @@ impl Links {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
 
     /// True if further frames must wait for the queues.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         self.finding.is_some()
             || self.waits >= PENDING_ANSWERS_MAX
             || self.answer_bytes >= UNSENT_ANSWER_BYTES_MAX
     }
 
     /// True if this link's messages go to queues.
-    pub fn publishes(&self, id: LinkId) -> bool {
+    pub(crate) fn publishes(&self, id: LinkId) -> bool {
         self.all
             .get(&id)
             .is_some_and(|link| matches!(link.role, Role::Publisher(_)))
     }
 
     /// Handles a request about a link.
-    pub fn request(&mut self, request: Request, context: &mut Context) {
+    pub(crate) fn request(&mut self, request: Request, context: &mut Context) {
         let (id, needed) = match &request {
             Request::Attach(id, attach) => {
                 self.all.insert(*id, Link::default());
@@ -109,7 +109,7 @@ impl Links {
     }
 
     /// Handles an output for a link's session.
-    pub fn output(&mut self, output: Output, context: &mut Context) {
+    pub(crate) fn output(&mut self, output: Output, context: &mut Context) {
         let Context {
             endpoint, socket, ..
         } = context;
@@ -166,7 +166,7 @@ impl Links {
     }
 
     /// Ends the links whose last commit is overdue.
-    pub fn tick(&mut self, context: &mut Context) {
+    pub(crate) fn tick(&mut self, context: &mut Context) {
         while let Some((_, id)) = self.timeouts.pop_front_if(|(at, _)| *at <= context.now) {
             if self.all.contains_key(&id) {
                 let error = INTERNAL_ERROR
@@ -177,11 +177,11 @@ impl Links {
         }
     }
 
-    pub fn deadline(&self) -> Option<Instant> {
+    pub(crate) fn deadline(&self) -> Option<Instant> {
         self.timeouts.front().map(|(at, _)| *at)
     }
 
-    pub fn postpone(&mut self, by: Duration) {
+    pub(crate) fn postpone(&mut self, by: Duration) {
         self.timeouts.iter_mut().for_each(|(at, _)| *at = *at + by);
     }
 

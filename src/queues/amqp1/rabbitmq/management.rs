@@ -15,22 +15,22 @@ use crate::sections::property;
 use crate::types::{Fields, Reader, Value, code};
 
 /// The node's name, as in the management API.
-pub const NODE: &str = "rabbit@tabmq";
+pub(crate) const NODE: &str = "rabbit@tabmq";
 /// The queue that a session consumes for direct replies. Its own queue's name has this prefix.
-pub const REPLY_TO: &str = "amq.rabbitmq.reply-to";
+pub(crate) const REPLY_TO: &str = "amq.rabbitmq.reply-to";
 
 /// The status and the body of a response.
 type Answer = Result<(&'static str, Value), Error>;
 
 /// One request.
-pub struct Call<'a> {
+pub(crate) struct Call<'a> {
     pub session: SessionId,
     pub vhost: &'a str,
     pub queues: &'a mut Queues,
 }
 
 /// The queue that must exist for this request.
-pub fn needed_queue(payload: &Bytes) -> Option<Name> {
+pub(crate) fn needed_queue(payload: &Bytes) -> Option<Name> {
     let (request, body) = read(payload).ok()?;
     let text = |index| request.get(index).as_str();
     match text(property::SUBJECT)? {
@@ -59,7 +59,7 @@ fn read(payload: &Bytes) -> Result<(Fields, Value), crate::error::Error> {
 
 impl Call<'_> {
     /// Returns the message that answers the request.
-    pub fn run(mut self, payload: &Bytes) -> Result<Bytes, Refusal> {
+    pub(crate) fn run(mut self, payload: &Bytes) -> Result<Bytes, Refusal> {
         let (mut request, body) = read(payload)?;
         let text = |index| request.get(index).as_str().unwrap_or_default();
         let (status, body) = match self.route(text(property::SUBJECT), text(property::TO), &body) {

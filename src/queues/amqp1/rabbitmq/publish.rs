@@ -16,7 +16,7 @@ use crate::types::{Value, code};
 
 /// The state of a link on which the client publishes.
 #[derive(Debug, Clone)]
-pub struct Publisher {
+pub(crate) struct Publisher {
     /// The result of `Address::into_route`. `None` if each message has its own address.
     route: Option<(Name, Option<Bytes>)>,
     is_presettled: bool,
@@ -25,7 +25,7 @@ pub struct Publisher {
 }
 
 /// What to tell the client after a message was refused.
-pub struct Failure {
+pub(crate) struct Failure {
     /// The state of its delivery.
     pub state: Option<Value>,
     /// The error with which to end its link.
@@ -33,7 +33,7 @@ pub struct Failure {
 }
 
 impl Publisher {
-    pub fn new(address: Option<Address>, is_presettled: bool) -> Self {
+    pub(crate) fn new(address: Option<Address>, is_presettled: bool) -> Self {
         Self {
             route: address.map(Address::into_route),
             is_presettled,
@@ -42,7 +42,7 @@ impl Publisher {
     }
 
     /// Publishes a message. If it has an `id`, an `Output::Confirm` with that ticket follows.
-    pub fn publish(
+    pub(crate) fn publish(
         &mut self,
         session: SessionId,
         id: Option<u32>,
@@ -85,7 +85,7 @@ impl Publisher {
     }
 
     /// The state of a delivery whose confirm has come.
-    pub fn confirm(&mut self, id: u32, is_accepted: bool) -> Value {
+    pub(crate) fn confirm(&mut self, id: u32, is_accepted: bool) -> Value {
         match self.unrouted.pop_front_if(|unrouted| *unrouted == id) {
             Some(_) => released(),
             None if is_accepted => accepted(),

@@ -4,16 +4,16 @@ use tabmq_queues::ErrorKind;
 
 use crate::error::{Condition, Error};
 
-pub const CONNECTION_FORCED: Condition = Condition::new("connection:forced");
-pub const INTERNAL_ERROR: Condition = Condition::new("internal-error");
-pub const NOT_FOUND: Condition = Condition::new("not-found");
-pub const PRECONDITION_FAILED: Condition = Condition::new("precondition-failed");
-pub const RESOURCE_DELETED: Condition = Condition::new("resource-deleted");
-pub const UNAUTHORIZED_ACCESS: Condition = Condition::new("unauthorized-access");
+pub(crate) const CONNECTION_FORCED: Condition = Condition::new("connection:forced");
+pub(crate) const INTERNAL_ERROR: Condition = Condition::new("internal-error");
+pub(crate) const NOT_FOUND: Condition = Condition::new("not-found");
+pub(crate) const PRECONDITION_FAILED: Condition = Condition::new("precondition-failed");
+pub(crate) const RESOURCE_DELETED: Condition = Condition::new("resource-deleted");
+pub(crate) const UNAUTHORIZED_ACCESS: Condition = Condition::new("unauthorized-access");
 
 /// Why a link ends.
 #[derive(Debug, Clone)]
-pub struct Refusal {
+pub(crate) struct Refusal {
     pub error: Error,
     /// As in RabbitMQ, a user who lacks a permission loses the whole session.
     pub ends_session: bool,
@@ -51,12 +51,12 @@ impl From<tabmq_queues::Error> for Refusal {
 }
 
 /// The same kind also refuses reserved names and internal exchanges.
-pub fn lacks_permission(error: &tabmq_queues::Error) -> bool {
+pub(crate) fn lacks_permission(error: &tabmq_queues::Error) -> bool {
     error.kind == ErrorKind::AccessRefused && error.text.contains("' refused for user '")
 }
 
 /// For a queue of which it is enough that it exists, even if it is exclusive to another connection.
-pub fn unless_locked(error: tabmq_queues::Error) -> Result<(), tabmq_queues::Error> {
+pub(crate) fn unless_locked(error: tabmq_queues::Error) -> Result<(), tabmq_queues::Error> {
     if error.kind == ErrorKind::Locked {
         Ok(())
     } else {

@@ -17,23 +17,23 @@ pub struct Error {
 }
 
 impl Condition {
-    pub const DECODE_ERROR: Self = Self("decode-error");
-    pub const FRAMING_ERROR: Self = Self("connection:framing-error");
-    pub const HANDLE_IN_USE: Self = Self("session:handle-in-use");
-    pub const ILLEGAL_STATE: Self = Self("illegal-state");
-    pub const INVALID_FIELD: Self = Self("invalid-field");
-    pub const MESSAGE_SIZE_EXCEEDED: Self = Self("link:message-size-exceeded");
-    pub const NOT_IMPLEMENTED: Self = Self("not-implemented");
-    pub const RESOURCE_LIMIT_EXCEEDED: Self = Self("resource-limit-exceeded");
-    pub const TRANSFER_LIMIT_EXCEEDED: Self = Self("link:transfer-limit-exceeded");
-    pub const UNATTACHED_HANDLE: Self = Self("session:unattached-handle");
+    pub(crate) const DECODE_ERROR: Self = Self("decode-error");
+    pub(crate) const FRAMING_ERROR: Self = Self("connection:framing-error");
+    pub(crate) const HANDLE_IN_USE: Self = Self("session:handle-in-use");
+    pub(crate) const ILLEGAL_STATE: Self = Self("illegal-state");
+    pub(crate) const INVALID_FIELD: Self = Self("invalid-field");
+    pub(crate) const MESSAGE_SIZE_EXCEEDED: Self = Self("link:message-size-exceeded");
+    pub(crate) const NOT_IMPLEMENTED: Self = Self("not-implemented");
+    pub(crate) const RESOURCE_LIMIT_EXCEEDED: Self = Self("resource-limit-exceeded");
+    pub(crate) const TRANSFER_LIMIT_EXCEEDED: Self = Self("link:transfer-limit-exceeded");
+    pub(crate) const UNATTACHED_HANDLE: Self = Self("session:unattached-handle");
 
     /// A condition that only one dialect uses.
-    pub const fn new(name: &'static str) -> Self {
+    pub(crate) const fn new(name: &'static str) -> Self {
         Self(name)
     }
 
-    pub fn because(self, description: impl Into<String>) -> Error {
+    pub(crate) fn because(self, description: impl Into<String>) -> Error {
         Error {
             condition: self,
             description: description.into(),

@@ -46,7 +46,7 @@ impl Fields {
     }
 
     /// Leaves null in the field's place.
-    pub fn take(&mut self, index: usize) -> Value {
+    pub(crate) fn take(&mut self, index: usize) -> Value {
         self.values
             .get_mut(index)
             .map(std::mem::take)
@@ -87,7 +87,7 @@ impl Fields {
     }
 
     /// A string or a symbol.
-    pub fn text(&self, index: usize) -> Result<Option<&str>, Error> {
+    pub(crate) fn text(&self, index: usize) -> Result<Option<&str>, Error> {
         match self.get(index) {
             Value::Null => Ok(None),
             value => value
@@ -98,7 +98,7 @@ impl Fields {
     }
 
     /// A mandatory binary.
-    pub fn binary(&self, index: usize) -> Result<&Bytes, Error> {
+    pub(crate) fn binary(&self, index: usize) -> Result<&Bytes, Error> {
         if let Value::Binary(bytes) = self.get(index) {
             Ok(bytes)
         } else {

@@ -52,7 +52,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The descriptor of the next value, after which the reader stands at what it describes.
-    pub fn descriptor(&mut self) -> Result<Value, Error> {
+    pub(crate) fn descriptor(&mut self) -> Result<Value, Error> {
         if self.byte()? != 0 {
             return Err(broken("expected a described value"));
         }

@@ -53,7 +53,7 @@ impl Value {
     }
 
     /// An array of symbols, or null for none.
-    pub fn symbols(names: &[&str]) -> Self {
+    pub(crate) fn symbols(names: &[&str]) -> Self {
         if names.is_empty() {
             Self::Null
         } else {
@@ -122,7 +122,7 @@ impl Value {
     }
 
     /// The values of a field that the specification calls `multiple`: none, one, or an array.
-    pub fn multiple(&self) -> &[Self] {
+    pub(crate) fn multiple(&self) -> &[Self] {
         match self {
             Self::Null => &[],
             Self::Array(all) | Self::List(all) => all,
@@ -131,7 +131,7 @@ impl Value {
     }
 
     /// The number that this stands for as a descriptor.
-    pub fn as_code(&self) -> Option<u64> {
+    pub(crate) fn as_code(&self) -> Option<u64> {
         match self {
             Self::Ulong(code) => Some(*code),
             Self::Symbol(symbol) => code::of_symbol(symbol),

@@ -25,7 +25,7 @@ pub struct JobPause {
 
 impl JobPause {
     /// True while no job is delivered.
-    pub fn holds(&self) -> bool {
+    pub(crate) fn holds(&self) -> bool {
         self.is_manual || self.refusal.is_some()
     }
 

@@ -329,13 +329,10 @@ impl Queues {
     fn report_delivery(&mut self, session: SessionId, held: &HeldDelivery, redelivered: bool) {
         self.store.changes.note(held.queue);
 
-        let of_queue = self.queues.get_mut(&held.queue).map(|queue| {
+        if let Some(queue) = self.queues.get_mut(&held.queue) {
             queue.meter.counts[Stat::of_delivery(held.consumer.is_some(), held.needs_ack)] += 1;
-            &mut queue.counters
-        });
-        for counters in of_queue.into_iter().chain([&mut self.counters]) {
-            counters.delivered += 1;
-            counters.redelivered += u64::from(redelivered);
+            queue.counters.delivered += 1;
+            queue.counters.redelivered += u64::from(redelivered);
         }
 
         if self.trace.is_on

@@ -52,7 +52,7 @@ pub(super) struct Origin {
 
 impl Origin {
     /// A message of JMS, whose properties `CC` and `BCC` mean nothing.
-    pub fn jms() -> Self {
+    pub(crate) fn jms() -> Self {
         Self {
             is_jms: true,
             ignores_cc: true,
@@ -289,7 +289,6 @@ impl Queues {
 
     /// Ends a publish: notes what the session and the confirm must wait for, and serves the queues.
     pub(super) fn published(&mut self, id: SessionId, placed: Placement, ticket: Option<u64>) {
-        self.counters.published += 1;
         self.last_published = (placed.id, placed.is_routed);
         if let Some(session) = self.sessions.get_mut(&id) {
             session.meter.counts[Stat::Published] += 1;

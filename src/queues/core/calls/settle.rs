@@ -122,7 +122,6 @@ impl Queues {
         };
 
         queue.counters.acked += u64::from(held.needs_ack);
-        self.counters.acked += u64::from(held.needs_ack);
 
         let entry = queue.take_held(held.message);
         if entry.is_some() || queue.topic().is_some() {

@@ -7,9 +7,8 @@ use crate::queue::{Queue, Role};
 use crate::session::Connection;
 use crate::vhost::{Exchange, Vhost};
 use crate::{
-    Binding, ConnectionId, ConnectionView, ConsumerId, ConsumerView, Counters, Destination,
-    ExchangeView, MessageView, Name, Permission, Policy, QueueView, Queues, SessionView, User,
-    VhostSpec,
+    Binding, ConnectionId, ConnectionView, ConsumerId, ConsumerView, Destination, ExchangeView,
+    MessageView, Name, Permission, Policy, QueueView, Queues, SessionView, User, VhostSpec,
 };
 
 impl Queues {
@@ -220,11 +219,6 @@ impl Queues {
                 unconfirmed: session.unconfirmed,
                 prefetch: session.prefetch,
             })
-    }
-
-    /// The counters, summed over all virtual hosts.
-    pub fn counters(&self) -> Counters {
-        self.counters
     }
 
     fn listed_queues<'a>(&'a self, vhost: &str) -> impl Iterator<Item = &'a Queue> + use<'a> {

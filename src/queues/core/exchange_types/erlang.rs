@@ -4,30 +4,30 @@
 const GOLDEN_RATIO: u32 = 0x9e37_79b9;
 
 /// The values of `erlang:phash2/1` for the atoms that can stand for a header.
-pub const UNDEFINED: u32 = 45914356;
-pub const TRUE: u32 = 506293;
-pub const FALSE: u32 = 7111573;
+pub(crate) const UNDEFINED: u32 = 45914356;
+pub(crate) const TRUE: u32 = 506293;
+pub(crate) const FALSE: u32 = 7111573;
 
 /// `erlang:phash2/1` of a binary.
-pub fn hash_binary(bytes: &[u8]) -> u32 {
+pub(crate) fn hash_binary(bytes: &[u8]) -> u32 {
     truncate(add_binary(0, bytes))
 }
 
 /// `erlang:phash2/1` of a list of binaries.
-pub fn hash_list<'a>(items: impl Iterator<Item = &'a [u8]>) -> u32 {
+pub(crate) fn hash_list<'a>(items: impl Iterator<Item = &'a [u8]>) -> u32 {
     const END_OF_LIST: u32 = 2;
     truncate(add_words(items.fold(0, add_binary), END_OF_LIST, 0, 2))
 }
 
 /// `erlang:phash2/1` of a float. Both zeros have the same hash.
-pub fn hash_float(number: f64) -> u32 {
+pub(crate) fn hash_float(number: f64) -> u32 {
     let bits = if number == 0.0 { 0 } else { number.to_bits() };
     truncate(add_words(0, (bits >> 32) as u32, bits as u32, 12))
 }
 
 /// Jump consistent hashing (Lamping and Veach, 2014), with Erlang's generator `exs1024` seeded by
 /// the key.
-pub fn bucket(key: u64, buckets: u64) -> u64 {
+pub(crate) fn bucket(key: u64, buckets: u64) -> u64 {
     let mut random = Xorshift1024::new(key);
     let mut bucket = 0;
     loop {

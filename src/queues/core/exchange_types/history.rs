@@ -25,7 +25,7 @@ pub(crate) struct History {
 }
 
 impl History {
-    pub fn new(length: usize) -> Self {
+    pub(crate) fn new(length: usize) -> Self {
         Self {
             length,
             messages: VecDeque::new(),
@@ -35,7 +35,7 @@ impl History {
 
     /// Adds a message, and drops the oldest ones beyond the length or `bytes_max`. False if one was
     /// dropped because of `bytes_max`.
-    pub fn push(&mut self, message: HistoryEntry, bytes_max: usize) -> bool {
+    pub(crate) fn push(&mut self, message: HistoryEntry, bytes_max: usize) -> bool {
         self.bytes += message.bytes;
         self.messages.push_back(message);
         let length = self.messages.len().min(self.length);

@@ -19,7 +19,7 @@ pub(crate) struct TopicSelector {
 }
 
 impl TopicSelector {
-    pub fn matches(&self, message: &Message) -> bool {
+    pub(crate) fn matches(&self, message: &Message) -> bool {
         let field = |name: &str| {
             let value = self
                 .headers

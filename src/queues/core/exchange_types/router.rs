@@ -52,7 +52,7 @@ fn refuse<T>(text: impl Into<String>) -> Result<T, Error> {
 
 impl Router {
     /// The router of an exchange type. `None` if the type does not come from a plugin.
-    pub fn new(kind: ExchangeKind, arguments: &Table) -> Result<Option<Self>, Error> {
+    pub(crate) fn new(kind: ExchangeKind, arguments: &Table) -> Result<Option<Self>, Error> {
         let random = |is_local| Self::Random {
             is_local,
             seed: Cell::default(),
@@ -77,25 +77,25 @@ impl Router {
     }
 
     /// Seeds a random exchange. Other types draw nothing from `source`.
-    pub fn seed(&mut self, source: &mut Rng) {
+    pub(crate) fn seed(&mut self, source: &mut Rng) {
         if let Self::Random { seed, .. } = self {
             seed.set(source.next_u64());
         }
     }
 
-    pub fn is_random(&self) -> bool {
+    pub(crate) fn is_random(&self) -> bool {
         matches!(self, Self::Random { .. })
     }
 
     /// Takes back a random exchange's last choice, so that it makes the same one again.
-    pub fn undo_draw(&self) {
+    pub(crate) fn undo_draw(&self) {
         if let Self::Random { seed, .. } = self {
             seed.set(seed.get().wrapping_sub(1));
         }
     }
 
     /// False for an exchange argument that belongs to another type.
-    pub fn reads(kind: ExchangeKind, argument: &str) -> bool {
+    pub(crate) fn reads(kind: ExchangeKind, argument: &str) -> bool {
         match argument {
             HASH_HEADER | HASH_PROPERTY => kind == ExchangeKind::ConsistentHash,
             HISTORY_LENGTH => kind == ExchangeKind::RecentHistory,
@@ -105,7 +105,7 @@ impl Router {
 
     /// Refuses a binding that this type can't have. `queue` is the type of the destination, if that
     /// is a queue.
-    pub fn check(
+    pub(crate) fn check(
         &self,
         source: &str,
         binding: &Binding,
@@ -142,7 +142,7 @@ impl Router {
     }
 
     /// A binding's place on the hash ring, which is stored with it. `None` for the other types.
-    pub fn rank(&self, binding: &Binding) -> Option<u64> {
+    pub(crate) fn rank(&self, binding: &Binding) -> Option<u64> {
         if let Self::ConsistentHash(_, slots) = self {
             Some(slots.rank(binding))
         } else {
@@ -150,7 +150,7 @@ impl Router {
         }
     }
 
-    pub fn insert(&mut self, binding: &Binding, rank: Option<u64>) {
+    pub(crate) fn insert(&mut self, binding: &Binding, rank: Option<u64>) {
         match self {
             Self::ConsistentHash(_, slots)
             | Self::ModulusHash(slots)
@@ -165,7 +165,7 @@ impl Router {
         }
     }
 
-    pub fn remove(&mut self, binding: &Binding) {
+    pub(crate) fn remove(&mut self, binding: &Binding) {
         match self {
             Self::ConsistentHash(_, slots)
             | Self::ModulusHash(slots)
@@ -179,7 +179,7 @@ impl Router {
 
     /// Calls `visit` with each destination of a message. `keys` are its routing key and those of
     /// `CC` and `BCC`.
-    pub fn route<'a, 'k>(
+    pub(crate) fn route<'a, 'k>(
         &'a self,
         bindings: impl Iterator<Item = &'a Binding>,
         message: &Message,
@@ -212,7 +212,7 @@ impl Router {
     }
 
     /// True if the message is to be added to the exchange's history.
-    pub fn remembers(&self, message: &Message) -> bool {
+    pub(crate) fn remembers(&self, message: &Message) -> bool {
         matches!(self, Self::RecentHistory(_))
             && message.header("x-recent-history-no-store") != Some(&Value::Bool(true))
     }

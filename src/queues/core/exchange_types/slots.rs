@@ -28,7 +28,7 @@ pub(crate) fn weight(binding: &Binding) -> Option<i128> {
 }
 
 impl Slots {
-    pub fn weighted() -> Self {
+    pub(crate) fn weighted() -> Self {
         Self {
             is_weighted: true,
             ..Self::default()
@@ -36,26 +36,26 @@ impl Slots {
     }
 
     /// The rank that a binding has, or would get.
-    pub fn rank(&self, binding: &Binding) -> u64 {
+    pub(crate) fn rank(&self, binding: &Binding) -> u64 {
         self.bindings
             .get(binding)
             .copied()
             .unwrap_or(self.last_rank + 1)
     }
 
-    pub fn insert(&mut self, binding: Binding, rank: u64) {
+    pub(crate) fn insert(&mut self, binding: Binding, rank: u64) {
         self.last_rank = self.last_rank.max(rank);
         self.bindings.insert(binding, rank);
         self.row.take();
     }
 
-    pub fn remove(&mut self, binding: &Binding) {
+    pub(crate) fn remove(&mut self, binding: &Binding) {
         self.bindings.remove(binding);
         self.row.take();
     }
 
     /// Picks a destination. `bucket` gets the number of buckets, at least 1, and returns an index.
-    pub fn pick(&self, bucket: impl FnOnce(u64) -> u64) -> Option<&Destination> {
+    pub(crate) fn pick(&self, bucket: impl FnOnce(u64) -> u64) -> Option<&Destination> {
         let row = self.row.get_or_init(|| self.build());
         let bucket = bucket(row.last()?.0);
         Some(&row.get(row.partition_point(|(end, _)| *end <= bucket))?.1)

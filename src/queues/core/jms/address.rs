@@ -28,7 +28,7 @@ impl AddressKind {
     pub const ALL: [Self; 4] = [Self::Queue, Self::Topic, Self::TempQueue, Self::TempTopic];
 
     /// The prefix of a qualified name.
-    pub fn scheme(self) -> &'static str {
+    pub(crate) fn scheme(self) -> &'static str {
         ["queue://", "topic://", "temp-queue://", "temp-topic://"][self as usize]
     }
 

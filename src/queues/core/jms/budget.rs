@@ -8,14 +8,14 @@ const STEPS_MAX: u64 = 1 << 18;
 
 /// What a connection's messages have cost.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct SelectorBudget {
+pub(crate) struct SelectorBudget {
     at: Instant,
     steps: u64,
 }
 
 impl SelectorBudget {
     /// Adds a difference of `Queues::filter_steps`.
-    pub fn charge(&mut self, now: Instant, steps: u64) {
+    pub(crate) fn charge(&mut self, now: Instant, steps: u64) {
         *self = Self {
             at: now,
             steps: steps + if now == self.at { self.steps } else { 0 },
@@ -23,12 +23,12 @@ impl SelectorBudget {
     }
 
     /// True if the connection is not to be read before `renewed_at`.
-    pub fn is_spent(&self, now: Instant) -> bool {
+    pub(crate) fn is_spent(&self, now: Instant) -> bool {
         self.steps >= STEPS_MAX && now == self.at
     }
 
     /// When a spent budget is renewed.
-    pub fn renewed_at(&self) -> Instant {
+    pub(crate) fn renewed_at(&self) -> Instant {
         self.at + Duration::from_millis(1)
     }
 }

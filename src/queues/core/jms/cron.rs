@@ -12,7 +12,7 @@ const SEARCHED_DAYS: u64 = 40 * 366;
 pub(crate) struct Cron([u64; 5]);
 
 impl Cron {
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let mut fields = text.split_ascii_whitespace();
         let mut sets = [0; 5];
         for (set, (least, most)) in
@@ -27,7 +27,7 @@ impl Cron {
     }
 
     /// The first whole minute after `now` that fits all fields.
-    pub fn next(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next(&self, now: Instant) -> Option<Instant> {
         // The fields are 0: minute, 1: hour, 2: date, 3: month, 4: weekday. Day 0 was a Thursday.
         let has = |field: usize, value: u64| self.0[field] >> value & 1 != 0;
         let first = now.0 / 60_000 + 1;

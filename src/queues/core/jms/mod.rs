@@ -17,7 +17,7 @@ use bytes::Bytes;
 use tabmq_selector::Selector;
 
 pub use address::{Address, AddressKind};
-pub use budget::SelectorBudget;
+pub(crate) use budget::SelectorBudget;
 
 use crate::{Error, ErrorKind, Message, Name, Table, Value};
 
@@ -98,7 +98,7 @@ pub(crate) struct Filter {
 
 impl Filter {
     /// The filter in a queue's arguments. `None` if they admit every message.
-    pub fn of(arguments: &Table) -> Result<Option<Box<Self>>, Error> {
+    pub(crate) fn of(arguments: &Table) -> Result<Option<Box<Self>>, Error> {
         let selector = parse_selector(
             arguments
                 .get(SELECTOR)
@@ -112,7 +112,12 @@ impl Filter {
 
     /// True if the queue takes this message. `sender` has the properties of the publisher's
     /// connection. The selector's work is added to `steps`.
-    pub fn admits(&self, message: &Message, sender: Option<&Table>, steps: &mut usize) -> bool {
+    pub(crate) fn admits(
+        &self,
+        message: &Message,
+        sender: Option<&Table>,
+        steps: &mut usize,
+    ) -> bool {
         let is_local = self.no_local.is_some()
             && sender.and_then(|it| it.get(CLIENT_ID)) == self.no_local.as_ref();
         !is_local
@@ -144,11 +149,11 @@ pub(crate) struct State {
 }
 
 impl State {
-    pub fn vhost(&self) -> &'static str {
+    pub(crate) fn vhost(&self) -> &'static str {
         if self.has_own_vhost { OWN_VHOST } else { VHOST }
     }
 
-    pub fn notify(&mut self, notice: impl FnOnce() -> Notice) {
+    pub(crate) fn notify(&mut self, notice: impl FnOnce() -> Notice) {
         if let Some(notices) = &mut self.notices {
             notices.push_back(notice());
         }

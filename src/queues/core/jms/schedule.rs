@@ -32,7 +32,7 @@ pub(crate) struct Firing {
 impl Schedule {
     /// The schedule in a client's message, if any. A message that a schedule has delivered is not
     /// scheduled again.
-    pub fn asked_by(now: Instant, message: &Message) -> Result<Option<Self>, Error> {
+    pub(crate) fn asked_by(now: Instant, message: &Message) -> Result<Option<Self>, Error> {
         let has = |name: &str| message.header(name).is_some();
         if ![DELAY, PERIOD, CRON].into_iter().any(has) || has(JOB_ID) {
             return Ok(None);
@@ -99,7 +99,7 @@ impl Schedule {
     }
 
     /// The message that waits in the scheduler, with its job id and due time.
-    pub fn job(&self, now: Instant, mut message: Message, id: &str) -> Message {
+    pub(crate) fn job(&self, now: Instant, mut message: Message, id: &str) -> Message {
         message
             .properties
             .headers
@@ -110,7 +110,7 @@ impl Schedule {
 
     /// Fires a job that is due. `id` generates a new message id. The clients' clock shows
     /// `now - ahead`.
-    pub fn fire(
+    pub(crate) fn fire(
         now: Instant,
         ahead: Duration,
         job: &Message,

@@ -71,7 +71,7 @@ pub(super) struct Program {
 pub(super) struct StepLimitReached;
 
 impl Program {
-    pub fn new(text: &str) -> Result<Self, &'static str> {
+    pub(crate) fn new(text: &str) -> Result<Self, &'static str> {
         if text.len() > SIZE_MAX {
             return Err("the expression is too large");
         }
@@ -88,7 +88,7 @@ impl Program {
     }
 
     /// True if the expression is found in this name. It adds its work to the `steps` of a list.
-    pub fn search(&self, name: &str, steps: &mut usize) -> Result<bool, StepLimitReached> {
+    pub(crate) fn search(&self, name: &str, steps: &mut usize) -> Result<bool, StepLimitReached> {
         let row_words = name.len() / 64 + 1;
         let words = self.instructions.len().saturating_mul(row_words);
         if words > VISITS_MAX {

@@ -45,12 +45,12 @@ impl Pattern {
     }
 
     /// The expression as it was given.
-    pub fn as_str(&self) -> &str {
+    pub(crate) fn as_str(&self) -> &str {
         &self.text
     }
 
     /// True if the expression is found in this name.
-    pub fn matches(&self, name: &str) -> bool {
+    pub(crate) fn matches(&self, name: &str) -> bool {
         self.search(name, &mut 0)
     }
 

@@ -19,7 +19,7 @@ pub(super) struct Class {
 
 impl Class {
     /// The steps that testing a character counts as.
-    pub fn cost(&self) -> usize {
+    pub(crate) fn cost(&self) -> usize {
         1 + self.ranges.len() / 8
     }
 }

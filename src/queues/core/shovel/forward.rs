@@ -11,7 +11,7 @@ const HOPS: &str = "x-shovelled";
 const HOPS_MAX: usize = 100;
 
 impl Shovel {
-    pub fn outgoing(&self, delivery: &Delivery, now: Instant, cluster: &str) -> Message {
+    pub(crate) fn outgoing(&self, delivery: &Delivery, now: Instant, cluster: &str) -> Message {
         let spec = &self.spec;
         let old = &delivery.message;
         let mut properties = overlay(spec.properties.clone(), old.properties.clone());

@@ -72,14 +72,14 @@ pub(crate) fn validation_failed(why: impl std::fmt::Display) -> Error {
 }
 
 impl End {
-    pub fn uri(&self) -> &Uri {
+    pub(crate) fn uri(&self) -> &Uri {
         &self.uris[0]
     }
 }
 
 impl ShovelSpec {
     /// Parses and checks a definition. `NotImplemented` for a shovel that needs AMQP 1.0.
-    pub fn parse(name: &str, definition: &Value) -> Result<Self, Error> {
+    pub(crate) fn parse(name: &str, definition: &Value) -> Result<Self, Error> {
         let Value::Table(table) = definition else {
             return Err(validation_failed(format!("{name} is not an object")));
         };
@@ -99,7 +99,7 @@ impl ShovelSpec {
     }
 
     /// The virtual host and the name of each end that is a queue.
-    pub fn queues(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(crate) fn queues(&self) -> impl Iterator<Item = (&str, &str)> {
         let source = if let Source::Queue(name) = &self.source {
             Some(name)
         } else {
@@ -111,7 +111,7 @@ impl ShovelSpec {
     }
 
     /// The fields of RabbitMQ's status and forward headers, in the order of the latter.
-    pub fn endpoints(&self) -> Vec<(&'static str, &str)> {
+    pub(crate) fn endpoints(&self) -> Vec<(&'static str, &str)> {
         let mut fields = vec![
             ("src_uri", &*self.from.uri().shown),
             ("dest_uri", &self.to.uri().shown),

@@ -23,7 +23,7 @@ const CONNECTIONS: Range<u64> = 1 << 52..1 << 53;
 pub(crate) struct ShovelId(pub u64);
 
 impl ShovelId {
-    pub fn of(connection: ConnectionId) -> Option<Self> {
+    pub(crate) fn of(connection: ConnectionId) -> Option<Self> {
         CONNECTIONS
             .contains(&connection.0)
             .then(|| Self((connection.0 - CONNECTIONS.start) / 2))
@@ -31,7 +31,7 @@ impl ShovelId {
 
     /// Its consuming and its publishing session. Each has its own connection, since their virtual
     /// hosts may differ.
-    pub fn sessions(self) -> [SessionId; 2] {
+    pub(crate) fn sessions(self) -> [SessionId; 2] {
         [0, 1].map(|end| SessionId {
             connection: ConnectionId(CONNECTIONS.start + 2 * self.0 + end),
             number: 1,
@@ -99,7 +99,7 @@ pub(crate) struct Hold {
 }
 
 impl Shovels {
-    pub fn activate(&mut self, id: ShovelId) {
+    pub(crate) fn activate(&mut self, id: ShovelId) {
         if self
             .all
             .get_mut(&id)
@@ -109,7 +109,7 @@ impl Shovels {
         }
     }
 
-    pub fn transfer(&mut self, id: ShovelId) -> Option<&mut Transfer> {
+    pub(crate) fn transfer(&mut self, id: ShovelId) -> Option<&mut Transfer> {
         if let Phase::Running(transfer) = &mut self.all.get_mut(&id)?.phase {
             Some(transfer)
         } else {
@@ -119,24 +119,24 @@ impl Shovels {
 }
 
 impl Transfer {
-    pub fn wait(&mut self, ticket: u64, delivery: Delivery) {
+    pub(crate) fn wait(&mut self, ticket: u64, delivery: Delivery) {
         self.waiting_bytes += delivery.message.body.len();
         self.waiting.insert(ticket, delivery);
     }
 
-    pub fn take_next(&mut self) -> Option<(u64, Delivery)> {
+    pub(crate) fn take_next(&mut self) -> Option<(u64, Delivery)> {
         self.waiting
             .pop_first()
             .inspect(|(_, delivery)| self.waiting_bytes -= delivery.message.body.len())
     }
 
     /// How many more messages it may publish. `None` without a limit.
-    pub fn unpublished(&self) -> Option<u64> {
+    pub(crate) fn unpublished(&self) -> Option<u64> {
         self.remaining
             .map(|remaining| remaining.saturating_sub(self.unconfirmed.len() as u64))
     }
 
-    pub fn next(&self) -> Option<&Delivery> {
+    pub(crate) fn next(&self) -> Option<&Delivery> {
         self.waiting
             .values()
             .next()

@@ -29,7 +29,7 @@ impl std::fmt::Debug for Uri {
 
 impl Uri {
     /// Parses a URI. The error never quotes it, because it may have a password.
-    pub fn parse(text: &str) -> Result<Self, &'static str> {
+    pub(crate) fn parse(text: &str) -> Result<Self, &'static str> {
         let (scheme, rest) = text
             .split_once("://")
             .ok_or("it must begin with amqp:// or amqps://")?;
@@ -79,7 +79,7 @@ impl Uri {
     }
 
     /// True without a host, and for a loopback address with a standard port or one of these.
-    pub fn is_local(&self, ports: &[u16]) -> bool {
+    pub(crate) fn is_local(&self, ports: &[u16]) -> bool {
         let is_loopback = matches!(&*self.host, "" | "localhost")
             || self
                 .host
@@ -98,7 +98,7 @@ impl Uri {
 
     /// True if it has no secret, so that the rights of the shovel's author apply. guest/guest
     /// counts as no secret, because a port may have disabled that login.
-    pub fn is_anonymous(&self) -> bool {
+    pub(crate) fn is_anonymous(&self) -> bool {
         self.password
             .as_ref()
             .is_none_or(|password| password == b"guest" && self.user.as_deref() == Some("guest"))

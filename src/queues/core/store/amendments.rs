@@ -29,7 +29,7 @@ pub(crate) struct Amendments {
 
 impl Amendments {
     /// An entry's encoded amendments. Empty if it has none.
-    pub fn get(&self, queue: QueueId, message: MessageId) -> &[u8] {
+    pub(crate) fn get(&self, queue: QueueId, message: MessageId) -> &[u8] {
         if self.bytes == 0 {
             return &[];
         }
@@ -39,7 +39,7 @@ impl Amendments {
     }
 
     /// Sets an entry's encoded amendments. An empty value removes them.
-    pub fn set(&mut self, queue: QueueId, message: MessageId, value: &[u8]) {
+    pub(crate) fn set(&mut self, queue: QueueId, message: MessageId, value: &[u8]) {
         if self.bytes + value.len() == 0 {
             return;
         }
@@ -53,11 +53,11 @@ impl Amendments {
         self.bytes = self.bytes + value.len() - old.map_or(0, |old| old.len());
     }
 
-    pub fn failures(&self, queue: QueueId, message: MessageId) -> u32 {
+    pub(crate) fn failures(&self, queue: QueueId, message: MessageId) -> u32 {
         self.get(queue, message).try_get_u32().unwrap_or(0)
     }
 
-    pub fn add_failures(&mut self, queue: QueueId, message: MessageId, more: u32) {
+    pub(crate) fn add_failures(&mut self, queue: QueueId, message: MessageId, more: u32) {
         if more > 0 {
             let failures = self
                 .failures(queue, message)
@@ -72,7 +72,7 @@ impl Amendments {
     }
 
     /// Adds or replaces annotations. False, without a change, if they would exceed a limit.
-    pub fn merge(&mut self, queue: QueueId, message: MessageId, more: &Table) -> bool {
+    pub(crate) fn merge(&mut self, queue: QueueId, message: MessageId, more: &Table) -> bool {
         let mut all = self.annotations(queue, message);
         more.0
             .iter()
@@ -95,7 +95,12 @@ impl Amendments {
     }
 
     /// The message with this entry's annotations among its headers.
-    pub fn apply(&self, queue: QueueId, id: MessageId, mut message: Arc<Message>) -> Arc<Message> {
+    pub(crate) fn apply(
+        &self,
+        queue: QueueId,
+        id: MessageId,
+        mut message: Arc<Message>,
+    ) -> Arc<Message> {
         for (name, value) in self.annotations(queue, id).0 {
             amend(
                 Arc::make_mut(&mut message)

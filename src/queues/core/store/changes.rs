@@ -15,7 +15,7 @@ pub(crate) struct Changes {
 
 impl Changes {
     /// Notes that the counts or the pause of a queue may have changed.
-    pub fn note(&mut self, queue: QueueId) {
+    pub(crate) fn note(&mut self, queue: QueueId) {
         if self.is_on && self.queues.last() != Some(&queue) {
             self.queues.push(queue);
         }

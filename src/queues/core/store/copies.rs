@@ -14,7 +14,7 @@ const LINGER: Duration = Duration::from_millis(500);
 
 impl Store {
     /// Copies the definitions that were committed since the last call.
-    pub fn write_copies(&mut self, now: Instant) {
+    pub(crate) fn write_copies(&mut self, now: Instant) {
         self.keeps_copies = true;
         if !self.uncopied.is_empty()
             && !self.journal.has_open_batch()

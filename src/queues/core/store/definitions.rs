@@ -13,7 +13,7 @@ pub(super) fn journal_bytes(key: &[u8], value: &[u8]) -> u64 {
 
 impl Store {
     /// Stores a definition, unless it is stored with this value.
-    pub fn define(&mut self, key: Vec<u8>, value: Vec<u8>) {
+    pub(crate) fn define(&mut self, key: Vec<u8>, value: Vec<u8>) {
         if self
             .definitions
             .get(&key[..])
@@ -34,7 +34,7 @@ impl Store {
     }
 
     /// Deletes a definition, if it is stored.
-    pub fn undefine(&mut self, key: &[u8]) {
+    pub(crate) fn undefine(&mut self, key: &[u8]) {
         if let Some((key, (value, _))) = self.definitions.remove_entry(key) {
             self.definition_bytes -= journal_bytes(&key, &value);
             self.changes.has_deleted_definition = true;
@@ -45,7 +45,7 @@ impl Store {
 
     /// The mark of a definition's last change. A client that redeclares it waits for this mark, and
     /// not for the writes of other clients.
-    pub fn defined_at(&self, key: &[u8]) -> Mark {
+    pub(crate) fn defined_at(&self, key: &[u8]) -> Mark {
         self.definitions
             .get(key)
             .map_or(Mark::default(), |(_, mark)| *mark)

@@ -21,11 +21,11 @@ pub(super) struct Extent {
 }
 
 impl Extent {
-    pub fn pin(&mut self, offset: i64) {
+    pub(crate) fn pin(&mut self, offset: i64) {
         *self.pins.entry(offset >> 6).or_default() |= 1 << (offset & 63);
     }
 
-    pub fn unpin(&mut self, offset: i64) {
+    pub(crate) fn unpin(&mut self, offset: i64) {
         if let Some(word) = self.pins.get_mut(&(offset >> 6)) {
             *word &= !(1 << (offset & 63));
             if *word == 0 {
@@ -35,22 +35,22 @@ impl Extent {
     }
 
     /// The lowest pin, or the end.
-    pub fn start(&self) -> i64 {
+    pub(crate) fn start(&self) -> i64 {
         self.pins.first_key_value().map_or(self.end, |(at, word)| {
             at << 6 | i64::from(word.trailing_zeros())
         })
     }
 
-    pub fn end(&self) -> i64 {
+    pub(crate) fn end(&self) -> i64 {
         self.end
     }
 
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.bytes
     }
 
     /// Adds records at the end.
-    pub fn grow(&mut self, offset: i64, count: u32, bytes: usize) {
+    pub(crate) fn grow(&mut self, offset: i64, count: u32, bytes: usize) {
         if self
             .samples
             .back()
@@ -63,7 +63,7 @@ impl Extent {
     }
 
     /// The bytes from the start to the end if nothing was compacted, and an offset about halfway.
-    pub fn measure(&mut self) -> (u64, i64) {
+    pub(crate) fn measure(&mut self) -> (u64, i64) {
         let start = self.start();
         while self
             .samples

@@ -90,38 +90,38 @@ pub(super) fn size(record: &Record) -> usize {
 
 impl Journal {
     /// A number above all earlier ones.
-    pub fn next_id(&mut self) -> u64 {
+    pub(crate) fn next_id(&mut self) -> u64 {
         self.counter += 1;
         self.counter
     }
 
     /// Skips the ids up to `last`, which were used before this server started.
-    pub fn skip_ids(&mut self, last: u64) {
+    pub(crate) fn skip_ids(&mut self, last: u64) {
         self.counter = self.counter.max(last);
         self.committed = Mark(self.counter);
         self.removals.commit(self.committed);
     }
 
     /// The mark of the latest write.
-    pub fn mark(&self) -> Mark {
+    pub(crate) fn mark(&self) -> Mark {
         self.written
     }
 
     /// True if all writes after this mark are tombstones that may overtake.
-    pub fn has_only_removals_after(&self, mark: Mark) -> bool {
+    pub(crate) fn has_only_removals_after(&self, mark: Mark) -> bool {
         self.ordered <= mark
     }
 
-    pub fn is_committed(&self, mark: Mark) -> bool {
+    pub(crate) fn is_committed(&self, mark: Mark) -> bool {
         mark <= self.committed
     }
 
-    pub fn uncommitted_bytes(&self) -> usize {
+    pub(crate) fn uncommitted_bytes(&self) -> usize {
         self.uncommitted_bytes
     }
 
     /// Begins a group: its records go into one batch. Groups nest.
-    pub fn begin(&mut self) {
+    pub(crate) fn begin(&mut self) {
         self.depth += 1;
     }
 
@@ -129,12 +129,12 @@ impl Journal {
         self.open.count > 0
     }
 
-    pub fn is_in_group(&self) -> bool {
+    pub(crate) fn is_in_group(&self) -> bool {
         self.depth > 0
     }
 
     /// Ends a group. One that is larger than a batch is cut, in the order of its writes.
-    pub fn end(&mut self) {
+    pub(crate) fn end(&mut self) {
         self.depth -= 1;
         if self.depth > 0 || self.group.is_empty() {
             return;
@@ -166,13 +166,13 @@ impl Journal {
     }
 
     /// Ends the open batch.
-    pub fn seal(&mut self) {
+    pub(crate) fn seal(&mut self) {
         if self.open.count > 0 {
             self.sealed.push_back(std::mem::take(&mut self.open));
         }
     }
 
-    pub fn take_batch(&mut self) -> Option<Vec<Record>> {
+    pub(crate) fn take_batch(&mut self) -> Option<Vec<Record>> {
         if self.sealed.is_empty() {
             self.seal();
         }

@@ -49,7 +49,7 @@ impl Keyed for (Entry, i64) {
 }
 
 impl Store {
-    pub fn load(
+    pub(crate) fn load(
         &mut self,
         loading: &mut Loading,
         offset: i64,
@@ -159,7 +159,7 @@ impl Store {
 
     /// True if the journal lacks records: some could not be read, or the format record, which every
     /// journal has, is missing.
-    pub fn is_incomplete(&self) -> bool {
+    pub(crate) fn is_incomplete(&self) -> bool {
         self.damage.is_some() || self.extent.bytes() > 0 && self.format_offset().is_none()
     }
 
@@ -168,7 +168,7 @@ impl Store {
     }
 
     /// The queues that have messages, and whose deletion was not read. Each with its first message.
-    pub fn loaded_queues(&self, loading: &Loading) -> Vec<(QueueId, MessageId)> {
+    pub(crate) fn loaded_queues(&self, loading: &Loading) -> Vec<(QueueId, MessageId)> {
         let kept = loading
             .entries
             .iter()
@@ -185,7 +185,7 @@ impl Store {
 
     /// Keeps the messages of a queue whose definition is lost from expiring or being dead-lettered,
     /// because they would have nowhere to go.
-    pub fn preserve(&mut self, loading: &mut Loading, queue: QueueId) {
+    pub(crate) fn preserve(&mut self, loading: &mut Loading, queue: QueueId) {
         let Some(entries) = loading.entries.get_mut(&queue) else {
             return;
         };
@@ -203,7 +203,7 @@ impl Store {
     }
 
     /// The loaded definitions, in the order in which they are to be applied.
-    pub fn loaded_definitions(&mut self, loading: &mut Loading) -> Vec<(Bytes, Bytes)> {
+    pub(crate) fn loaded_definitions(&mut self, loading: &mut Loading) -> Vec<(Bytes, Bytes)> {
         self.definition_offsets
             .values()
             .for_each(|offset| self.extent.pin(*offset));
@@ -240,7 +240,11 @@ impl Store {
 
     /// Ends loading, and deletes the records that a crash has left over. `add` gets each entry and
     /// whether its content exists, and returns false if the queue does not exist.
-    pub fn loaded(&mut self, loading: Loading, mut add: impl FnMut(QueueId, Entry, bool) -> bool) {
+    pub(crate) fn loaded(
+        &mut self,
+        loading: Loading,
+        mut add: impl FnMut(QueueId, Entry, bool) -> bool,
+    ) {
         let Loading {
             entries,
             mut pieces,

@@ -17,14 +17,20 @@ use crate::{DeathReason, Message, MessageId, Record};
 impl Store {
     /// Copies a message into one buffer of its own, so that it keeps no large input alive. Returns
     /// the copy, and that buffer, which is the message's content.
-    pub fn detach(&mut self, message: &Message) -> (Arc<Message>, Bytes) {
+    pub(crate) fn detach(&mut self, message: &Message) -> (Arc<Message>, Bytes) {
         let value = record::encode_content(message, &mut self.scratch);
         let copy = record::read_content(value.clone(), Some(&message.exchange));
         (Arc::new(copy.unwrap_or_else(|_| message.clone())), value)
     }
 
     /// Keeps a message until `users` entries of it were removed.
-    pub fn add_message(&mut self, id: MessageId, message: &Message, users: u32, is_stored: bool) {
+    pub(crate) fn add_message(
+        &mut self,
+        id: MessageId,
+        message: &Message,
+        users: u32,
+        is_stored: bool,
+    ) {
         self.note_first_message(id, message.properties.headers.as_ref());
         let (message, value) = self.detach(message);
         let offset = if is_stored { UNCOMMITTED } else { TRANSIENT };
@@ -61,7 +67,7 @@ impl Store {
     }
 
     /// Writes a new or changed entry, if it is a stored one.
-    pub fn write_entry(&mut self, queue: QueueId, entry: &Entry) {
+    pub(crate) fn write_entry(&mut self, queue: QueueId, entry: &Entry) {
         if entry.is_stored {
             let key = self
                 .journal
@@ -86,7 +92,7 @@ impl Store {
     /// Writes that an entry has died, when its dead letter has to wait. That preserves a client's
     /// rejection, and keeps its transaction whole. Other reasons need no record, because they arise
     /// again after a restart.
-    pub fn write_death(&mut self, queue: QueueId, entry: Entry, death: Option<DeathReason>) {
+    pub(crate) fn write_death(&mut self, queue: QueueId, entry: Entry, death: Option<DeathReason>) {
         if matches!(
             death,
             Some(DeathReason::Rejected | DeathReason::DeliveryLimit)
@@ -97,7 +103,7 @@ impl Store {
 
     /// The most changes that settling an entry takes: it is deleted with all pieces of its content,
     /// or written again with its amendments.
-    pub fn settlement_changes(&mut self, queue: QueueId, id: MessageId) -> usize {
+    pub(crate) fn settlement_changes(&mut self, queue: QueueId, id: MessageId) -> usize {
         let amendment_bytes = self.amendments.get(queue, id).len();
         let stored = self
             .contents
@@ -109,7 +115,7 @@ impl Store {
     }
 
     /// The mark for which a delivery of this entry waits.
-    pub fn mark_of(entry: &Entry) -> Mark {
+    pub(crate) fn mark_of(entry: &Entry) -> Mark {
         if entry.is_stored {
             Mark(entry.message.0)
         } else {
@@ -118,18 +124,18 @@ impl Store {
     }
 
     /// False if this entry's delivery would wait for a full disk, and hold up those behind it.
-    pub fn can_deliver(&self, entry: &Entry) -> bool {
+    pub(crate) fn can_deliver(&self, entry: &Entry) -> bool {
         !self.is_disk_full || self.journal.is_committed(self.first_mark_of(entry))
     }
 
     /// Deletes an entry, and with the last one its content.
-    pub fn remove_entry(&mut self, queue: QueueId, entry: &Entry) {
+    pub(crate) fn remove_entry(&mut self, queue: QueueId, entry: &Entry) {
         self.journal.is_group_a_move |= entry.is_stored && self.journal.is_in_group();
         self.remove_acked(queue, entry);
     }
 
     /// Like `remove_entry`, for an entry that nothing replaces, even in a group.
-    pub fn remove_acked(&mut self, queue: QueueId, entry: &Entry) {
+    pub(crate) fn remove_acked(&mut self, queue: QueueId, entry: &Entry) {
         let id = entry.message;
         self.changes.note(queue);
         self.amendments.set(queue, id, &[]);
@@ -154,27 +160,27 @@ impl Store {
     }
 
     /// Writes the tombstone of a content that never exists.
-    pub fn remove_nothing(&mut self) {
+    pub(crate) fn remove_nothing(&mut self) {
         self.journal.remove(Key::Content(MessageId(0), 0), None);
     }
 
     /// True if the removals up to this mark are committed, in order or ahead of other records.
-    pub fn is_removed(&self, mark: Mark) -> bool {
+    pub(crate) fn is_removed(&self, mark: Mark) -> bool {
         self.journal.is_committed(mark)
             || self.is_disk_full && self.journal.removals.is_stored(mark)
     }
 
     /// Like `is_removed`, but without the removals that belong to a move.
-    pub fn is_deleted(&self, mark: Mark) -> bool {
+    pub(crate) fn is_deleted(&self, mark: Mark) -> bool {
         self.journal.is_committed(mark)
             || self.is_disk_full && self.journal.removals.have_overtaken(mark)
     }
 
-    pub fn has_removals(&self) -> bool {
+    pub(crate) fn has_removals(&self) -> bool {
         !self.journal.removals.is_empty()
     }
 
-    pub fn next_removals(&mut self) -> Vec<Record> {
+    pub(crate) fn next_removals(&mut self) -> Vec<Record> {
         self.journal
             .removals
             .next_batch()
@@ -183,7 +189,7 @@ impl Store {
             .collect()
     }
 
-    pub fn removals_stored(&mut self) {
+    pub(crate) fn removals_stored(&mut self) {
         self.journal.removals.stored();
     }
 
@@ -242,7 +248,7 @@ impl Store {
         }
     }
 
-    pub fn set_disk_full(&mut self, is_full: bool) {
+    pub(crate) fn set_disk_full(&mut self, is_full: bool) {
         self.is_disk_full = is_full;
         let freed = self.journal.actions().filter_map(|action| {
             if let CommitAction::Freed(id) = action {
@@ -256,13 +262,13 @@ impl Store {
         }
     }
 
-    pub fn trim_offset(&self) -> i64 {
+    pub(crate) fn trim_offset(&self) -> i64 {
         self.extent.start()
     }
 
     /// Applies the commit of the oldest batch that was taken, whose first record is at
     /// `base_offset`.
-    pub fn committed(&mut self, base_offset: i64) {
+    pub(crate) fn committed(&mut self, base_offset: i64) {
         let Some(batch) = self.journal.commit() else {
             return;
         };

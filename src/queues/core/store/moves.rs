@@ -14,7 +14,7 @@ use crate::{MessageId, Table, Value};
 
 impl Store {
     /// The mark from which this entry's job survives a crash, in this queue or an earlier one.
-    pub fn first_mark_of(&self, entry: &Entry) -> Mark {
+    pub(crate) fn first_mark_of(&self, entry: &Entry) -> Mark {
         self.old_places
             .get(&entry.message)
             .map_or(Self::mark_of(entry), |places| Mark(places[0].1.0))

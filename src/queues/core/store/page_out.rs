@@ -14,7 +14,7 @@ const STEP_BYTES: usize = 1 << 20;
 
 impl Store {
     /// Pages out the oldest messages, if there are too many.
-    pub fn page_out(&mut self) {
+    pub(crate) fn page_out(&mut self) {
         let transient_bytes_max = self
             .cache_bytes_max
             .saturating_mul(KEPT_CACHES)

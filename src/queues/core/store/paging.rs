@@ -16,7 +16,7 @@ use crate::{MessageId, Record};
 
 impl Store {
     /// Takes a lease on a message that has an entry, and has it read unless it is in memory.
-    pub fn lease(&mut self, id: MessageId) {
+    pub(crate) fn lease(&mut self, id: MessageId) {
         let content = self.contents.get_mut(id.0);
         let (cursor, result) = content.map_or((0, Some(Fetched::Lost)), |content| {
             content.users += 1;
@@ -39,18 +39,18 @@ impl Store {
     }
 
     /// What was read for a lease, if reading has ended.
-    pub fn fetched(&self, id: MessageId) -> Option<&Fetched> {
+    pub(crate) fn fetched(&self, id: MessageId) -> Option<&Fetched> {
         self.wanted.get(&id)?.result.as_ref()
     }
 
     /// Ends a lease and returns what was read, unless reading is still in progress.
-    pub fn redeem(&mut self, id: MessageId) -> Option<Fetched> {
+    pub(crate) fn redeem(&mut self, id: MessageId) -> Option<Fetched> {
         let fetched = self.fetched(id)?.clone();
         self.end_lease(id);
         Some(fetched)
     }
 
-    pub fn end_lease(&mut self, id: MessageId) {
+    pub(crate) fn end_lease(&mut self, id: MessageId) {
         let Some(wanted) = self.wanted.get_mut(&id) else {
             return;
         };
@@ -62,7 +62,7 @@ impl Store {
         self.release(id);
     }
 
-    pub fn wanted_offset(&self) -> Option<i64> {
+    pub(crate) fn wanted_offset(&self) -> Option<i64> {
         let open = self
             .wanted_order
             .iter()
@@ -72,7 +72,7 @@ impl Store {
             .find(|at| *at < self.extent.end())
     }
 
-    pub fn read(&mut self, offset: i64, record: &Record) {
+    pub(crate) fn read(&mut self, offset: i64, record: &Record) {
         let (Ok(Key::Content(id, piece)), Some(value)) = (Key::read(&record.key), &record.value)
         else {
             return;
@@ -129,7 +129,7 @@ impl Store {
 
     /// Notes that `read` has been given all records in this range. A wanted message that was not
     /// among them is either sought further on, or lost.
-    pub fn read_range(&mut self, offsets: &Range<i64>) {
+    pub(crate) fn read_range(&mut self, offsets: &Range<i64>) {
         self.ahead_bytes = 0;
         // While a rewritten copy is uncommitted, compaction may remove the original before the
         // server learns of the commit. A missing record is then not lost.

@@ -38,7 +38,7 @@ pub(crate) enum Key {
 }
 
 impl Key {
-    pub fn read(mut key: &[u8]) -> Result<Self, LoadError> {
+    pub(crate) fn read(mut key: &[u8]) -> Result<Self, LoadError> {
         Ok(match key.try_get_u8()? {
             VHOST..=PARAMETER => Self::Definition,
             CONTENT => Self::Content(MessageId(read_id(&mut key)?), key.try_get_u32()?),
@@ -382,7 +382,7 @@ pub(crate) enum Definition {
 }
 
 impl Definition {
-    pub fn read(mut key: Bytes, mut value: Bytes) -> Result<Self, LoadError> {
+    pub(crate) fn read(mut key: Bytes, mut value: Bytes) -> Result<Self, LoadError> {
         Self::read_from(&mut key, &mut value)
     }
 
@@ -395,7 +395,7 @@ impl Definition {
     }
 
     /// The queue whose entries belong to this definition.
-    pub fn queue(&self) -> Option<QueueId> {
+    pub(crate) fn queue(&self) -> Option<QueueId> {
         match self {
             Self::Queue { id, .. } | Self::Exchange { delayed: id, .. } => Some(*id),
             _ => None,

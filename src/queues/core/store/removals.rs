@@ -43,12 +43,12 @@ pub(super) struct Removals {
 
 impl Removals {
     /// Notes that a value of this message was written again.
-    pub fn written(&mut self, id: MessageId, mark: Mark) {
+    pub(crate) fn written(&mut self, id: MessageId, mark: Mark) {
         self.changes.entry(id).or_default().written = mark;
     }
 
     /// True if an uncommitted value could bring this entry back.
-    pub fn is_rewritten(&self, key: Key) -> bool {
+    pub(crate) fn is_rewritten(&self, key: Key) -> bool {
         let Key::Entry(_, id) = key else { return false };
         self.changes
             .get(&id)
@@ -56,7 +56,7 @@ impl Removals {
     }
 
     /// Adds tombstones that are written together.
-    pub fn add(&mut self, tombstones: &[(Mark, Key)]) {
+    pub(crate) fn add(&mut self, tombstones: &[(Mark, Key)]) {
         for &(mark, key) in tombstones {
             let (Key::Content(id, _) | Key::Entry(_, id)) = key else {
                 continue;
@@ -78,7 +78,7 @@ impl Removals {
     }
 
     /// Notes the tombstones of a group that must keep its place. `end` is the group's last mark.
-    pub fn bind(&mut self, tombstones: &[(Mark, Key)], end: Mark) {
+    pub(crate) fn bind(&mut self, tombstones: &[(Mark, Key)], end: Mark) {
         self.bound
             .extend(tombstones.first().map(|(first, _)| *first..=end));
         for (_, key) in tombstones {
@@ -89,14 +89,14 @@ impl Removals {
     }
 
     /// Lets this message's tombstones overtake, because what replaced it is deleted too.
-    pub fn unbind(&mut self, id: MessageId) {
+    pub(crate) fn unbind(&mut self, id: MessageId) {
         self.changes
             .entry(id)
             .and_modify(|changes| changes.moved = Mark::default());
     }
 
     /// Notes that the journal is committed up to this mark.
-    pub fn commit(&mut self, mark: Mark) {
+    pub(crate) fn commit(&mut self, mark: Mark) {
         self.committed = mark;
         while self
             .ready
@@ -127,12 +127,12 @@ impl Removals {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.ready.is_empty() && self.due.is_empty()
     }
 
     /// The next batch. Its tombstones stay until `stored`.
-    pub fn next_batch(&mut self) -> Vec<Key> {
+    pub(crate) fn next_batch(&mut self) -> Vec<Key> {
         let last = self
             .ready
             .get(BATCH_COUNT - 1)
@@ -152,7 +152,7 @@ impl Removals {
     }
 
     /// Notes that the batch from `next_batch` is committed.
-    pub fn stored(&mut self) {
+    pub(crate) fn stored(&mut self) {
         let (last, due) = std::mem::take(&mut self.taken);
         while self
             .ready
@@ -165,12 +165,12 @@ impl Removals {
     }
 
     /// True if the tombstones up to this mark that may overtake are stored.
-    pub fn have_overtaken(&self, mark: Mark) -> bool {
+    pub(crate) fn have_overtaken(&self, mark: Mark) -> bool {
         self.ready.front().is_none_or(|(first, _)| *first > mark)
     }
 
     /// True if the tombstone with this mark is stored, and the earlier ones that may overtake.
-    pub fn is_stored(&self, mark: Mark) -> bool {
+    pub(crate) fn is_stored(&self, mark: Mark) -> bool {
         let group = self
             .bound
             .get(self.bound.partition_point(|group| *group.end() < mark));

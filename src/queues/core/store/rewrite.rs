@@ -22,7 +22,7 @@ const STEP: (usize, u64) = (1024, 1 << 20);
 impl Store {
     /// Keeps the definitions near the journal's end, even while a backlog grows. Once the disk is
     /// full they can't be moved, and would keep the journal from being trimmed past them.
-    pub fn rewrite_definitions(&mut self) {
+    pub(crate) fn rewrite_definitions(&mut self) {
         let (bytes_then, mark) = self.definitions_written;
         let is_due =
             self.extent.bytes() - bytes_then > DEFINITIONS_AFTER_BYTES + 16 * self.definition_bytes;
@@ -41,7 +41,7 @@ impl Store {
     }
 
     /// If the journal is mostly dead, the offset before which messages are to be written again.
-    pub fn rewrite_horizon(&mut self) -> Option<i64> {
+    pub(crate) fn rewrite_horizon(&mut self) -> Option<i64> {
         if let Some((end, _)) = self
             .damage
             .take_if(|(_, then)| self.extent.bytes() - *then > DAMAGE_AFTER_BYTES)
@@ -75,24 +75,24 @@ impl Store {
     }
 
     /// Notes that the journal can't be read just before this offset.
-    pub fn damaged_before(&mut self, end: i64) {
+    pub(crate) fn damaged_before(&mut self, end: i64) {
         self.damage = self.damage.max(Some((end, self.extent.bytes())));
     }
 
     /// Lets the journal's start pass a content that can't be read.
-    pub fn give_up(&mut self, id: MessageId) {
+    pub(crate) fn give_up(&mut self, id: MessageId) {
         if let Some(content) = self.contents.get(id.0) {
             self.extent.unpin(content.offset);
         }
     }
 
     /// True while the last step is not committed.
-    pub fn is_rewriting(&self) -> bool {
+    pub(crate) fn is_rewriting(&self) -> bool {
         !self.journal.is_committed(self.rewritten)
     }
 
     /// Leases the next messages, from this id on, that lie before the horizon.
-    pub fn lease_old(&mut self, from: MessageId, horizon: i64) -> Vec<MessageId> {
+    pub(crate) fn lease_old(&mut self, from: MessageId, horizon: i64) -> Vec<MessageId> {
         let mut bytes = 0;
         let old = self
             .contents
@@ -110,7 +110,12 @@ impl Store {
 
     /// Writes a message and its entries again, unless it has other users than these: an entry that
     /// is about to die, or a lease.
-    pub fn rewrite(&mut self, id: MessageId, message: &Message, entries: &[(QueueId, Entry)]) {
+    pub(crate) fn rewrite(
+        &mut self,
+        id: MessageId,
+        message: &Message,
+        entries: &[(QueueId, Entry)],
+    ) {
         let Some(content) = self.contents.get_mut(id.0) else {
             return;
         };

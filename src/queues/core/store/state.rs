@@ -84,7 +84,7 @@ impl Keyed for Content {
 impl Content {
     /// An estimate of its current memory. It is the same on each platform, which keeps simulations
     /// deterministic.
-    pub fn memory(&self) -> usize {
+    pub(crate) fn memory(&self) -> usize {
         self.message.as_ref().map_or(0, |message| {
             let headers = message
                 .properties
@@ -96,7 +96,7 @@ impl Content {
     }
 
     /// An estimate of the size of its records in the journal.
-    pub fn journal_bytes(&self) -> u64 {
+    pub(crate) fn journal_bytes(&self) -> u64 {
         u64::from(self.bytes) + 30
     }
 }
@@ -189,36 +189,36 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    pub fn new(cache_bytes_max: usize) -> Self {
+    pub(crate) fn new(cache_bytes_max: usize) -> Self {
         Self {
             cache_bytes_max,
             ..Self::default()
         }
     }
 
-    pub fn is_disk_full(&self) -> bool {
+    pub(crate) fn is_disk_full(&self) -> bool {
         self.is_disk_full
     }
 
-    pub fn transient_bytes(&self) -> usize {
+    pub(crate) fn transient_bytes(&self) -> usize {
         self.transient_bytes
     }
 
-    pub fn cache_bytes(&self) -> usize {
+    pub(crate) fn cache_bytes(&self) -> usize {
         self.cache_bytes
     }
 
-    pub fn cache_bytes_max(&self) -> usize {
+    pub(crate) fn cache_bytes_max(&self) -> usize {
         self.cache_bytes_max
     }
 
     /// A message, if it is in memory.
-    pub fn message(&self, id: MessageId) -> Option<&Arc<Message>> {
+    pub(crate) fn message(&self, id: MessageId) -> Option<&Arc<Message>> {
         self.contents.get_unpacked(id.0)?.message.as_ref()
     }
 
     /// The offset of a content's first record, and the length of its whole value.
-    pub fn place_of(&self, id: MessageId) -> Option<(i64, u32)> {
+    pub(crate) fn place_of(&self, id: MessageId) -> Option<(i64, u32)> {
         self.contents
             .get(id.0)
             .map(|content| (content.offset, content.bytes))

@@ -27,7 +27,7 @@ struct Append {
 pub(crate) struct Appends(VecDeque<Append>);
 
 impl Appends {
-    pub fn begin(&mut self, stream: QueueId, id: MessageId, message: &Message) {
+    pub(crate) fn begin(&mut self, stream: QueueId, id: MessageId, message: &Message) {
         self.add(Append {
             stream,
             message: id,
@@ -37,7 +37,12 @@ impl Appends {
     }
 
     /// Notes where an append has landed. `position` is `None` if the topic has refused it.
-    pub fn end(&mut self, stream: QueueId, message: MessageId, position: Option<(i32, i64)>) {
+    pub(crate) fn end(
+        &mut self,
+        stream: QueueId,
+        message: MessageId,
+        position: Option<(i32, i64)>,
+    ) {
         let Some(index) = self
             .0
             .iter()
@@ -53,7 +58,7 @@ impl Appends {
 
     /// The message id of a record. An unknown record gets the id `new`, which its other readers
     /// then get too.
-    pub fn identify(
+    pub(crate) fn identify(
         &mut self,
         stream: QueueId,
         position: (i32, i64),

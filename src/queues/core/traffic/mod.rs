@@ -20,7 +20,7 @@ use tabmq_base::time::{Instant, Skew};
 pub(crate) use self::appends::Appends;
 pub(crate) use self::clients::Endpoint;
 pub use self::clients::{ClientTraffic, Clients, Counts, Flow, Party};
-pub use self::recorded::{BODY_BYTES_MAX, Content, Recorded, Routing, Step, StepKind};
+pub use self::recorded::{Content, Recorded, Routing, Step, StepKind};
 pub(crate) use self::sampler::{Sampler, Trigger};
 use crate::id_map::{IdMap, Keyed};
 use crate::{MessageId, Name};
@@ -28,7 +28,7 @@ use crate::{MessageId, Name};
 /// The most messages of a recording.
 pub const MESSAGES_MAX: usize = 5000;
 /// The most bytes of their contents and steps.
-pub const BYTES_MAX: usize = 8 << 20;
+pub(crate) const BYTES_MAX: usize = 8 << 20;
 
 /// The recent messages with their steps, and the counts of each client.
 #[derive(Debug, Clone)]

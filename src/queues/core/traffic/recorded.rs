@@ -9,7 +9,7 @@ use crate::store::Store;
 use crate::{DeathReason, DropReason, Message, MessageId, Name, Properties, Table, Value};
 
 /// The most bytes of a body that are recorded.
-pub const BODY_BYTES_MAX: usize = 64 << 10;
+pub(crate) const BODY_BYTES_MAX: usize = 64 << 10;
 /// The most steps of a message. Beyond that, steps in the middle are dropped.
 const STEPS_MAX: usize = 128;
 /// The estimated memory of a message, a step and a header value, each without its strings.
@@ -111,7 +111,7 @@ pub enum StepKind {
 
 impl Routing {
     /// The most exchanges and queues that are named.
-    pub const NAMES_MAX: usize = 64;
+    pub(crate) const NAMES_MAX: usize = 64;
 }
 
 impl Content {

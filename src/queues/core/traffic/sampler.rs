@@ -32,7 +32,7 @@ pub(crate) struct Sampler {
 }
 
 impl Sampler {
-    pub fn admits(&mut self, now: Instant, trigger: Trigger) -> bool {
+    pub(crate) fn admits(&mut self, now: Instant, trigger: Trigger) -> bool {
         let is_busy =
             trigger == Trigger::Seen && self.publish_skipped_at.is_some_and(|at| now < at + CALM);
         let refilled_at = &mut self.refilled_at[usize::from(trigger == Trigger::Failed)];

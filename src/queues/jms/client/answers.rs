@@ -32,22 +32,22 @@ pub(super) struct Answers {
 
 impl Answers {
     /// Makes the current answer wait for all sends and acks so far, not only for definitions.
-    pub fn defer_until_written(&mut self) {
+    pub(crate) fn defer_until_written(&mut self) {
         self.awaits_writes = true;
     }
 
-    pub fn start_after(&mut self, consumer: ConsumerNumber) {
+    pub(crate) fn start_after(&mut self, consumer: ConsumerNumber) {
         self.next.starts = Some(consumer);
     }
 
     /// The confirm ticket for a send of the current request. `None` if no answer is wanted.
-    pub fn ticket(&mut self) -> Option<u64> {
+    pub(crate) fn ticket(&mut self) -> Option<u64> {
         self.next.waits += u32::from(self.is_wanted);
         self.is_wanted
             .then(|| self.first + self.waiting.len() as u64)
     }
 
-    pub fn confirm(&mut self, ticket: u64, accepted: bool) {
+    pub(crate) fn confirm(&mut self, ticket: u64, accepted: bool) {
         let Some(answer) = self
             .waiting
             .get_mut(ticket.wrapping_sub(self.first) as usize)
@@ -63,7 +63,7 @@ impl Answers {
         }
     }
 
-    pub fn barrier(&mut self) {
+    pub(crate) fn barrier(&mut self) {
         if let Some(number) = self.barriers.pop_front() {
             self.confirm(number, true);
         }

@@ -52,7 +52,7 @@ pub(super) struct Consumer {
 }
 
 impl Consumer {
-    pub fn new(spec: SubscriberSpec) -> Self {
+    pub(crate) fn new(spec: SubscriberSpec) -> Self {
         let sources = Vec::new();
         let unacked = SortedMap::new();
         Self {
@@ -68,7 +68,7 @@ impl Consumer {
         }
     }
 
-    pub fn read(
+    pub(crate) fn read(
         &mut self,
         session: SessionId,
         queue: &str,

@@ -28,13 +28,13 @@ pub(super) struct Credit {
 
 impl Credit {
     /// True if the queues have deliveries that have not come here yet.
-    pub fn awaits_deliveries(&self, session: SessionId, queues: &Queues) -> bool {
+    pub(crate) fn awaits_deliveries(&self, session: SessionId, queues: &Queues) -> bool {
         i64::from(self.left) - self.kept.len() as i64 > queues.credit(session)
     }
 
     /// Uses one credit for a delivery. Deliveries without credit are kept, and then returned
     /// together to keep their order. A browser's deliveries can't be returned, and wait for credit.
-    pub fn admit(
+    pub(crate) fn admit(
         &mut self,
         session: SessionId,
         delivery: Delivery,

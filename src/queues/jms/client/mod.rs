@@ -152,7 +152,11 @@ impl Client {
 
     /// Checks a password, before `connect`. If the port has no users, anybody is let in, as by
     /// ActiveMQ's default.
-    pub fn authenticate(&mut self, user: Option<&str>, password: &[u8]) -> Result<(), Error> {
+    pub(crate) fn authenticate(
+        &mut self,
+        user: Option<&str>,
+        password: &[u8],
+    ) -> Result<(), Error> {
         let is_known =
             |users: &PortUsers| user.and_then(|user| users.check(user, password)) == Some(true);
         if !self.port_users.as_ref().is_none_or(is_known) {

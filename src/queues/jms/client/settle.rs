@@ -49,7 +49,7 @@ pub(super) struct Transaction {
 
 impl Transaction {
     /// Marks the transaction as failed, and passes the error on.
-    pub fn fail(&mut self, error: Error) -> Error {
+    pub(crate) fn fail(&mut self, error: Error) -> Error {
         self.failure.get_or_insert_with(|| error.text.clone());
         error
     }
@@ -100,7 +100,7 @@ impl Transaction {
         checked.err().map(|error| error.text)
     }
 
-    pub fn count(&mut self, steps: usize) -> Result<(), Error> {
+    pub(crate) fn count(&mut self, steps: usize) -> Result<(), Error> {
         self.steps = self.steps.saturating_add(steps);
         if self.steps <= TRANSACTION_STEPS_MAX {
             return Ok(());

@@ -12,7 +12,7 @@ use crate::resources::{accounts, bindings, parameters, topology};
 
 /// The definitions of all virtual hosts, or of one. In the latter case the items don't name it, so
 /// that they can be loaded into another.
-pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     call.administrator()?;
     let state = &*call.queues;
     let mut exchanges = Vec::new();

@@ -51,7 +51,7 @@ const GLOBAL_LISTS: usize = 5;
 const IGNORED_MAX: usize = 100;
 
 /// Imports the request's definitions. If `vhost` is given, all items go there.
-pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
+pub(crate) fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
     call.administrator()?;
     if vhost.is_some_and(|vhost| call.queues.vhost(vhost).is_none()) {
         return Err(bad_request("vhost_not_found"));

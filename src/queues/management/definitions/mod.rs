@@ -1,4 +1,4 @@
 //! RabbitMQ's definitions.json.
 
 pub mod export;
-pub mod import;
+pub(crate) mod import;

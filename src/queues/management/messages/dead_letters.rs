@@ -9,10 +9,10 @@ const ORIGINAL_EXPIRATION: &str = "originalExpiration";
 const CAUSE: &str = "dlqDeliveryFailureCause";
 
 /// Puts a dead letter back where it has died. False if it must stay.
-pub type MoveBack = fn(&mut Queues, SessionId, &Message) -> bool;
+pub(crate) type MoveBack = fn(&mut Queues, SessionId, &Message) -> bool;
 
 /// Moves a dead letter of AMQP, by its header `x-death`.
-pub fn move_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
+pub(crate) fn move_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
     before_death(dead_letter).is_some_and(|(queue, message)| {
         queues.publish_to_queue(session, queue, message) == Ok(true)
     })
@@ -48,7 +48,7 @@ fn before_death(dead_letter: &Message) -> Option<(&str, Message)> {
 }
 
 /// The destination of a JMS dead letter before its death.
-pub fn died_in(message: &Message) -> Option<Address> {
+pub(crate) fn died_in(message: &Message) -> Option<Address> {
     fields::integer(message, ORIGINAL_EXPIRATION)?;
     let original =
         std::str::from_utf8(fields::text(message, fields::ORIGINAL_DESTINATION)?).ok()?;
@@ -56,7 +56,7 @@ pub fn died_in(message: &Message) -> Option<Address> {
 }
 
 /// Sends a JMS dead letter back. As in ActiveMQ, one from a topic goes to all its subscriptions.
-pub fn send_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
+pub(crate) fn send_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
     let Some(to) = died_in(dead_letter) else {
         return false;
     };

@@ -23,7 +23,12 @@ const VALUE_BYTES_MAX: usize = 1 << 20;
 /// `has_sections` says that the reserved header of AMQP 1.0 was left out. `text` has the start and
 /// the end of an encoded string or binary. `json` shows any other value, if its body is given
 /// whole.
-pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: usize) -> Json {
+pub(crate) fn message_json(
+    id: MessageId,
+    message: &Message,
+    body_bytes: usize,
+    shown: usize,
+) -> Json {
     let mut properties = message.properties.clone();
     amqp1::drop_sections(&mut properties);
     let mut fields = Map::new();
@@ -69,7 +74,7 @@ pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: 
 }
 
 /// The reverse of `message_json`. It refuses a body that is cut.
-pub fn message_of(fields: Fields) -> Result<Message, Error> {
+pub(crate) fn message_of(fields: Fields) -> Result<Message, Error> {
     let body = base64_of("payload", fields.get("payload").unwrap_or(&Json::Null))?;
     if fields
         .natural("payload_bytes", u64::MAX)?
@@ -137,14 +142,14 @@ fn texts(properties: &mut Properties) -> [(&'static str, &mut Option<Bytes>); 10
     ]
 }
 
-pub fn text_json(bytes: &[u8]) -> Json {
+pub(crate) fn text_json(bytes: &[u8]) -> Json {
     match std::str::from_utf8(bytes) {
         Ok(text) => text.into(),
         Err(_) => json!({ "base64": BASE64_STANDARD.encode(bytes) }),
     }
 }
 
-pub fn table_json(table: &Table) -> Json {
+pub(crate) fn table_json(table: &Table) -> Json {
     let header = |(name, value): &(Bytes, Value)| {
         vec![text_json(name), value.type_name().into(), value_json(value)]
     };

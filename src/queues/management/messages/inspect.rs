@@ -27,7 +27,7 @@ const REFUSED: &str = "rejected Unable to publish message. Check queue limits.";
 
 /// A request that waits for outputs of the queues.
 #[derive(Debug, Clone)]
-pub enum Inspection {
+pub(crate) enum Inspection {
     Read {
         /// The views of the messages that are still to come.
         views: VecDeque<EntryView>,
@@ -51,7 +51,7 @@ pub enum Inspection {
 
 /// Where a message is moved to.
 #[derive(Debug, Clone)]
-pub enum Target {
+pub(crate) enum Target {
     Queue(Name),
     /// Back to the queue or destination in which it died.
     Back(MoveBack),
@@ -59,7 +59,7 @@ pub enum Target {
 
 /// Lists the ids of a queue's messages. The ready ones are runs of consecutive ids, each given as
 /// its first id and its length.
-pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
     call.administrator()?;
     call.see(vhost)?;
     let queues = &*call.queues;
@@ -119,7 +119,7 @@ pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
     })
 }
 
-pub fn delete(call: &mut Call, vhost: &str, queue: &str, id: &str) -> Reply {
+pub(crate) fn delete(call: &mut Call, vhost: &str, queue: &str, id: &str) -> Reply {
     open(call, vhost)?;
     let is_removed = call
         .queues
@@ -132,7 +132,7 @@ pub fn delete(call: &mut Call, vhost: &str, queue: &str, id: &str) -> Reply {
 }
 
 impl Inspection {
-    pub fn read(call: &mut Call, vhost: &str, queue: &str) -> Reply<Self> {
+    pub(crate) fn read(call: &mut Call, vhost: &str, queue: &str) -> Reply<Self> {
         open(call, vhost)?;
         let body = call.json()?;
         let fields = Fields(&body);
@@ -161,7 +161,7 @@ impl Inspection {
 
     /// Publishes to the JMS `destination` if the request has one. Otherwise the message goes
     /// straight into `queue`, keeping its own exchange and routing key, or else to its exchange.
-    pub fn publish(call: &mut Call, vhost: &str) -> Reply<Self> {
+    pub(crate) fn publish(call: &mut Call, vhost: &str) -> Reply<Self> {
         open(call, vhost)?;
         let body = call.json()?;
         let fields = Fields(&body);
@@ -223,7 +223,7 @@ impl Inspection {
 
     /// Moves one message: with `is_retry` back to where it died, and otherwise to the body's
     /// `queue`.
-    pub fn move_one(
+    pub(crate) fn move_one(
         call: &mut Call,
         vhost: &str,
         queue: &str,
@@ -255,7 +255,7 @@ impl Inspection {
     }
 
     /// As `Transfer::output`.
-    pub fn output(
+    pub(crate) fn output(
         &mut self,
         session: SessionId,
         output: Output,
@@ -319,7 +319,7 @@ impl Inspection {
     }
 
     /// False for a read, whose response waits for no commit.
-    pub fn is_change(&self) -> bool {
+    pub(crate) fn is_change(&self) -> bool {
         !matches!(self, Self::Read { .. })
     }
 }

@@ -21,7 +21,7 @@ pub struct Format {
 }
 
 /// The message of a request to publish.
-pub fn message_of(fields: Fields, exchange: &str) -> Result<Message, Error> {
+pub(crate) fn message_of(fields: Fields, exchange: &str) -> Result<Message, Error> {
     fields.require(&["routing_key", "properties", "payload", "payload_encoding"])?;
     let routing_key = fields.name("routing_key")?.to_owned().into();
     let payload = fields.0["payload"]
@@ -56,7 +56,7 @@ pub fn message_of(fields: Fields, exchange: &str) -> Result<Message, Error> {
     })
 }
 
-pub fn check_properties(properties: &Properties) -> Result<(), Error> {
+pub(crate) fn check_properties(properties: &Properties) -> Result<(), Error> {
     let mut encoded = Vec::new();
     tabmq_queues::codec::write_properties(&mut encoded, properties);
     if encoded.len() > PROPERTIES_BYTES_MAX {
@@ -103,7 +103,7 @@ fn properties_of(fields: Fields) -> Result<Properties, Error> {
 }
 
 /// An item of the response to `get`.
-pub fn delivery_json(delivery: &Delivery, format: Format) -> Json {
+pub(crate) fn delivery_json(delivery: &Delivery, format: Format) -> Json {
     let message = &delivery.message;
     let json = json!({
         "redelivered": delivery.redelivered,
@@ -115,7 +115,7 @@ pub fn delivery_json(delivery: &Delivery, format: Format) -> Json {
     merged(payload_json(&message.body, format), json)
 }
 
-pub fn payload_json(body: &[u8], format: Format) -> Json {
+pub(crate) fn payload_json(body: &[u8], format: Format) -> Json {
     let shown = &body[..format
         .truncate
         .map_or(body.len(), |most| most.min(body.len() as u64) as usize)];

@@ -1,8 +1,8 @@
 //! The requests that publish, read or move messages.
 
-pub mod dead_letters;
-pub mod exact;
-pub mod inspect;
-pub mod message;
-pub mod transfer;
-pub mod values;
+pub(crate) mod dead_letters;
+pub(crate) mod exact;
+pub(crate) mod inspect;
+pub(crate) mod message;
+pub(crate) mod transfer;
+pub(crate) mod values;

@@ -28,7 +28,7 @@ type Item = fn(&Delivery, Format) -> Json;
 
 /// A request that waits for outputs of the queues.
 #[derive(Debug, Clone)]
-pub enum Transfer {
+pub(crate) enum Transfer {
     /// A declaration can still fail: a stream needs its topic.
     Declare(Response),
     Publish {
@@ -47,7 +47,7 @@ pub enum Transfer {
 
 /// The messages of a response, as the JSON of an array without its brackets.
 #[derive(Debug, Clone)]
-pub struct List {
+pub(crate) struct List {
     format: Format,
     item: Item,
     items: String,
@@ -55,7 +55,7 @@ pub struct List {
 
 /// A request that takes messages from a queue.
 #[derive(Debug, Clone)]
-pub struct Get {
+pub(crate) struct Get {
     queue: Name,
     /// The messages that are still to be asked for.
     wanted: u64,
@@ -66,7 +66,7 @@ pub struct Get {
 
 /// A request that moves dead letters back.
 #[derive(Debug, Clone)]
-pub struct Retry {
+pub(crate) struct Retry {
     vhost: Name,
     queue: Name,
     /// The messages that are still to be asked for. Those that die again meanwhile are not among
@@ -77,7 +77,7 @@ pub struct Retry {
 }
 
 impl Transfer {
-    pub fn publish(call: &mut Call, vhost: &str, exchange: &str) -> Reply<Self> {
+    pub(crate) fn publish(call: &mut Call, vhost: &str, exchange: &str) -> Reply<Self> {
         call.open(vhost)?;
         call.queues
             .exchange(vhost, exchange)
@@ -95,7 +95,7 @@ impl Transfer {
         })
     }
 
-    pub fn get(call: &mut Call, vhost: &str, queue: &str) -> Reply<Self> {
+    pub(crate) fn get(call: &mut Call, vhost: &str, queue: &str) -> Reply<Self> {
         call.open(vhost)?;
         call.queues
             .queue(vhost, queue)
@@ -134,7 +134,7 @@ impl Transfer {
         Ok(Self::Get(get))
     }
 
-    pub fn browse(call: &mut Call, vhost: &str, queue: &str, item: Item) -> Reply<Self> {
+    pub(crate) fn browse(call: &mut Call, vhost: &str, queue: &str, item: Item) -> Reply<Self> {
         call.open(vhost)?;
         call.queues.queue(vhost, queue).ok_or_else(not_found)?;
         let list = List::asked_by(call, item)?;
@@ -146,7 +146,12 @@ impl Transfer {
     }
 
     /// Moves the first `count` dead letters back. Those that can't be moved stay in their places.
-    pub fn retry(call: &mut Call, vhost: &str, queue: &str, move_back: MoveBack) -> Reply<Self> {
+    pub(crate) fn retry(
+        call: &mut Call,
+        vhost: &str,
+        queue: &str,
+        move_back: MoveBack,
+    ) -> Reply<Self> {
         call.open(vhost)?;
         let ready = call.queues.queue(vhost, queue).ok_or_else(not_found)?.ready;
         // Moving a message into any queue amounts to publishing to the default exchange, so it
@@ -176,13 +181,13 @@ impl Transfer {
     }
 
     /// False if its response waits for no commit.
-    pub fn is_change(&self) -> bool {
+    pub(crate) fn is_change(&self) -> bool {
         !matches!(self, Self::Inspect(inspection) if !inspection.is_change())
     }
 
     /// Takes an output of the request's connection. Returns the response at the end. Then the
     /// connection must be closed, which requeues what it holds.
-    pub fn output(
+    pub(crate) fn output(
         &mut self,
         session: SessionId,
         output: Output,
@@ -251,7 +256,7 @@ impl Transfer {
 }
 
 /// The parameter `count` of a browse.
-pub fn count_wanted(call: &Call) -> Reply<u32> {
+pub(crate) fn count_wanted(call: &Call) -> Reply<u32> {
     Ok(call
         .url
         .natural("count", BROWSE_COUNT_MAX)?
@@ -260,7 +265,7 @@ pub fn count_wanted(call: &Call) -> Reply<u32> {
 
 impl List {
     /// An empty list in the format that the query names.
-    pub fn asked_by(call: &Call, item: Item) -> Reply<Self> {
+    pub(crate) fn asked_by(call: &Call, item: Item) -> Reply<Self> {
         Self::new(
             call.url.get("encoding").unwrap_or("auto"),
             call.url.natural("truncate", u64::MAX)?,

@@ -9,7 +9,7 @@ use tabmq_queues::{Message, amqp1};
 use crate::request::json::text_json;
 
 /// `None` for any other body, for a string or a binary, and for a body of more than `bytes_max`.
-pub fn json_of(message: &Message, bytes_max: usize) -> Option<String> {
+pub(crate) fn json_of(message: &Message, bytes_max: usize) -> Option<String> {
     if message.body.len() > bytes_max || amqp1::bytes_in(message).is_some() {
         return None;
     }

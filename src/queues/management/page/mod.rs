@@ -2,4 +2,4 @@
 
 pub mod jms;
 pub mod scene;
-pub mod traffic;
+pub(crate) mod traffic;

@@ -28,7 +28,7 @@ const QUEUES_MAX: usize = 500;
 /// Lists the messages that have changed since the version `after`: up to `count` of the newest
 /// `window`, oldest first. If older ones have changed too, `cut` is the number of the newest that
 /// was left out.
-pub fn messages(call: &Call) -> Reply<Json> {
+pub(crate) fn messages(call: &Call) -> Reply<Json> {
     let recording = recording(call)?;
     let most = traffic::MESSAGES_MAX as u64;
     let after = call.url.natural("after", u64::MAX)?.unwrap_or(0);
@@ -72,7 +72,7 @@ pub fn messages(call: &Call) -> Reply<Json> {
     Ok(json)
 }
 
-pub fn message(call: &Call, id: &str) -> Reply<Json> {
+pub(crate) fn message(call: &Call, id: &str) -> Reply<Json> {
     let recording = recording(call)?;
     let recorded = id
         .parse()
@@ -84,7 +84,7 @@ pub fn message(call: &Call, id: &str) -> Reply<Json> {
 
 /// The counts of the clients since the recording began, and those of the queues since the server
 /// started.
-pub fn counts(call: &Call) -> Reply<Json> {
+pub(crate) fn counts(call: &Call) -> Reply<Json> {
     let recording = recording(call)?;
     let queues = &*call.queues;
     let recorded_clients = recording.clients();

@@ -53,7 +53,13 @@ const FIELDS: [(&str, &[&str]); 9] = [
 ];
 
 /// `handled`: further fields that the caller reads or reports.
-pub fn fields(queues: &mut Queues, list: &str, item: &Json, handled: &[&str], owner: &dyn Display) {
+pub(crate) fn fields(
+    queues: &mut Queues,
+    list: &str,
+    item: &Json,
+    handled: &[&str],
+    owner: &dyn Display,
+) {
     let Some((_, known)) = FIELDS.iter().find(|(name, _)| *name == list) else {
         return;
     };
@@ -71,7 +77,7 @@ pub fn fields(queues: &mut Queues, list: &str, item: &Json, handled: &[&str], ow
 }
 
 /// False for the empty values that tools write for what was not asked for.
-pub fn is_set(value: &Json) -> bool {
+pub(crate) fn is_set(value: &Json) -> bool {
     match value {
         Json::Null | Json::Bool(false) => false,
         Json::String(text) => !text.is_empty(),

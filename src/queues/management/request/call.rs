@@ -15,7 +15,7 @@ const BODY_BYTES_MAX: usize = 10_000_000;
 const NO_ACCESS: &str = "User not authorised to access virtual host";
 
 /// The context of a request's handler: the caller, the URL, the body and the queues.
-pub struct Call<'a> {
+pub(crate) struct Call<'a> {
     pub queues: &'a mut Queues,
     /// The request's session, which is usable after `open`.
     pub session: SessionId,
@@ -31,7 +31,7 @@ pub struct Call<'a> {
 
 impl Call<'_> {
     /// The body as it is, without a byte order mark.
-    pub fn text(&self) -> Reply<&str> {
+    pub(crate) fn text(&self) -> Reply<&str> {
         if self.body.len() > BODY_BYTES_MAX {
             return Err(bad_request("Exceeded HTTP request body size limit"));
         }
@@ -39,7 +39,7 @@ impl Call<'_> {
     }
 
     /// The body: an object, or `null` for none.
-    pub fn json(&self) -> Reply<Json> {
+    pub(crate) fn json(&self) -> Reply<Json> {
         let text = self.text()?;
         match serde_json::from_str(if matches!(text, "" | "undefined") {
             "null"
@@ -54,19 +54,19 @@ impl Call<'_> {
         }
     }
 
-    pub fn host(&self) -> Host {
+    pub(crate) fn host(&self) -> Host {
         Host::of(self.url)
     }
 
-    pub fn administrator(&self) -> Reply<()> {
+    pub(crate) fn administrator(&self) -> Reply<()> {
         allowed(self.caller.is_administrator(), "Not administrator user")
     }
 
-    pub fn monitor(&self) -> Reply<()> {
+    pub(crate) fn monitor(&self) -> Reply<()> {
         allowed(self.caller.is_monitor(), "Not monitor user")
     }
 
-    pub fn policymaker(&self, vhost: &str) -> Reply<()> {
+    pub(crate) fn policymaker(&self, vhost: &str) -> Reply<()> {
         let may = self.caller.is_policymaker() && self.caller.has_access(vhost, self.queues);
         allowed(
             may || self.caller.is_administrator(),
@@ -74,7 +74,7 @@ impl Call<'_> {
         )
     }
 
-    pub fn global_policymaker(&self) -> Reply<()> {
+    pub(crate) fn global_policymaker(&self) -> Reply<()> {
         allowed(
             self.caller.is_policymaker(),
             "User not authorised to access object",
@@ -83,7 +83,7 @@ impl Call<'_> {
 
     /// Refuses a virtual host that is missing or not the caller's, for a request that looks
     /// something up in it.
-    pub fn see(&self, vhost: &str) -> Reply<()> {
+    pub(crate) fn see(&self, vhost: &str) -> Reply<()> {
         self.queues.vhost(vhost).ok_or_else(not_found)?;
         allowed(
             self.caller.is_administrator() || self.caller.has_access(vhost, self.queues),
@@ -92,7 +92,7 @@ impl Call<'_> {
     }
 
     /// The virtual hosts whose names and totals the caller may know.
-    pub fn visible_vhosts(&self) -> Vec<Name> {
+    pub(crate) fn visible_vhosts(&self) -> Vec<Name> {
         let names = self.queues.vhosts().map(|(name, _)| name.clone());
         names
             .filter(|name| self.caller.is_monitor() || self.see(name).is_ok())
@@ -101,7 +101,7 @@ impl Call<'_> {
 
     /// The virtual hosts that a list covers: the one in the path, or else all that the caller may
     /// see.
-    pub fn vhosts(&self, vhost: Option<&str>) -> Reply<Vec<Name>> {
+    pub(crate) fn vhosts(&self, vhost: Option<&str>) -> Reply<Vec<Name>> {
         match vhost {
             Some(vhost) => self.see(vhost).map(|()| vec![vhost.into()]),
             None => Ok(self
@@ -114,7 +114,7 @@ impl Call<'_> {
     }
 
     /// Opens the session in a virtual host. The caller's permissions apply to it.
-    pub fn open(&mut self, vhost: &str) -> Reply<()> {
+    pub(crate) fn open(&mut self, vhost: &str) -> Reply<()> {
         self.queues
             .vhost(vhost)
             .ok_or_else(|| missing("vhost_not_found"))?;
@@ -129,7 +129,7 @@ impl Call<'_> {
 }
 
 /// Connects anew, and opens the session. Without a user no permissions apply.
-pub fn open_session(
+pub(crate) fn open_session(
     queues: &mut Queues,
     session: SessionId,
     vhost: &str,

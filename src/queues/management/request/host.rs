@@ -7,10 +7,10 @@ use serde_json::Value as Json;
 use crate::request::url::Url;
 
 /// What the process with the management port says about itself.
-pub struct Host(Json);
+pub(crate) struct Host(Json);
 
 /// An open port.
-pub struct Listener<'a> {
+pub(crate) struct Listener<'a> {
     /// RabbitMQ's name, such as `amqp/ssl`.
     pub protocol: &'a str,
     pub address: &'a str,
@@ -20,7 +20,7 @@ pub struct Listener<'a> {
 }
 
 impl Host {
-    pub fn of(url: &Url) -> Self {
+    pub(crate) fn of(url: &Url) -> Self {
         Self(
             url.get("tabmq_host")
                 .and_then(|text| serde_json::from_str(text).ok())
@@ -29,11 +29,11 @@ impl Host {
     }
 
     /// True if the request has come through a port.
-    pub fn is_known(&self) -> bool {
+    pub(crate) fn is_known(&self) -> bool {
         self.0.is_object()
     }
 
-    pub fn listeners(&self) -> impl Iterator<Item = Listener<'_>> {
+    pub(crate) fn listeners(&self) -> impl Iterator<Item = Listener<'_>> {
         self.0["listeners"]
             .as_array()
             .into_iter()
@@ -48,7 +48,7 @@ impl Host {
             })
     }
 
-    pub fn amqp_ports(&self) -> Vec<u16> {
+    pub(crate) fn amqp_ports(&self) -> Vec<u16> {
         self.listeners()
             .filter(|it| it.protocol.starts_with("amqp"))
             .map(|it| it.port)
@@ -56,7 +56,7 @@ impl Host {
     }
 
     /// The fields of `/api/nodes` that describe the process.
-    pub fn node(&self) -> Json {
+    pub(crate) fn node(&self) -> Json {
         self.0["node"].clone()
     }
 }

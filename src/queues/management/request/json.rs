@@ -6,12 +6,12 @@ use serde_json::{Map, Value as Json};
 use tabmq_queues::{Error, ErrorKind, Table, Value};
 
 /// The most bytes of a name, a routing key, a property or a key of a table: what AMQP can carry.
-pub const SHORT_BYTES_MAX: usize = 255;
+pub(crate) const SHORT_BYTES_MAX: usize = 255;
 /// The most levels of arrays and tables in a table.
-pub const DEPTH_MAX: usize = 64;
+pub(crate) const DEPTH_MAX: usize = 64;
 
 /// An object with the fields of both.
-pub fn merged(mut one: Json, other: Json) -> Json {
+pub(crate) fn merged(mut one: Json, other: Json) -> Json {
     if let (Json::Object(one), Json::Object(other)) = (&mut one, other) {
         one.extend(other);
     }
@@ -19,14 +19,14 @@ pub fn merged(mut one: Json, other: Json) -> Json {
 }
 
 /// Bytes that should be text.
-pub fn text_json(bytes: &[u8]) -> Json {
+pub(crate) fn text_json(bytes: &[u8]) -> Json {
     match std::str::from_utf8(bytes) {
         Ok(text) => text.into(),
         Err(_) => format!("Not UTF-8, base64 is: {}", BASE64_STANDARD.encode(bytes)).into(),
     }
 }
 
-pub fn table_json(table: &Table) -> Json {
+pub(crate) fn table_json(table: &Table) -> Json {
     // Backwards, because of two equal names the first counts.
     let mut fields = Map::new();
     for (name, value) in table.0.iter().rev() {
@@ -38,7 +38,7 @@ pub fn table_json(table: &Table) -> Json {
     Json::Object(fields)
 }
 
-pub fn value_json(value: &Value) -> Json {
+pub(crate) fn value_json(value: &Value) -> Json {
     match value {
         Value::Void => "undefined".into(),
         Value::Bool(is_set) => (*is_set).into(),
@@ -57,12 +57,12 @@ pub fn value_json(value: &Value) -> Json {
 }
 
 /// What is wrong with a request's JSON.
-pub fn invalid(why: impl Into<String>) -> Error {
+pub(crate) fn invalid(why: impl Into<String>) -> Error {
     ErrorKind::PreconditionFailed.because(why)
 }
 
 /// Refuses a text that AMQP could not carry.
-pub fn short<'a>(what: &str, text: &'a str) -> Result<&'a str, Error> {
+pub(crate) fn short<'a>(what: &str, text: &'a str) -> Result<&'a str, Error> {
     if text.len() <= SHORT_BYTES_MAX {
         return Ok(text);
     }
@@ -78,23 +78,23 @@ pub fn short<'a>(what: &str, text: &'a str) -> Result<&'a str, Error> {
 pub struct Fields<'a>(pub &'a Json);
 
 impl<'a> Fields<'a> {
-    pub fn get(self, name: &str) -> Option<&'a Json> {
+    pub(crate) fn get(self, name: &str) -> Option<&'a Json> {
         self.0.get(name).filter(|value| !value.is_null())
     }
 
-    pub fn text(self, name: &str) -> Result<Option<&'a str>, Error> {
+    pub(crate) fn text(self, name: &str) -> Result<Option<&'a str>, Error> {
         self.get(name)
             .map(|value| value.as_str().ok_or_else(|| wrong(name, "a string", value)))
             .transpose()
     }
 
-    pub fn required(self, name: &str) -> Result<&'a str, Error> {
+    pub(crate) fn required(self, name: &str) -> Result<&'a str, Error> {
         self.require(&[name])?;
         Ok(self.text(name)?.unwrap_or_default())
     }
 
     /// The error lists all of these fields that are missing, in RabbitMQ's form.
-    pub fn require(self, names: &[&str]) -> Result<(), Error> {
+    pub(crate) fn require(self, names: &[&str]) -> Result<(), Error> {
         let missing = names.iter().filter(|name| self.get(name).is_none());
         let missing: Vec<_> = missing
             .map(|name| format!("{{key_missing,{name}}}"))
@@ -107,12 +107,12 @@ impl<'a> Fields<'a> {
     }
 
     /// A required text of at most `SHORT_BYTES_MAX`.
-    pub fn name(self, name: &str) -> Result<&'a str, Error> {
+    pub(crate) fn name(self, name: &str) -> Result<&'a str, Error> {
         short(name, self.required(name)?)
     }
 
     /// Takes `"true"` and `"false"` too, which forms send.
-    pub fn flag(self, name: &str, default: bool) -> Result<bool, Error> {
+    pub(crate) fn flag(self, name: &str, default: bool) -> Result<bool, Error> {
         let Some(value) = self.get(name) else {
             return Ok(default);
         };
@@ -121,7 +121,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Takes digits in a string too.
-    pub fn integer(self, name: &str) -> Result<Option<i64>, Error> {
+    pub(crate) fn integer(self, name: &str) -> Result<Option<i64>, Error> {
         let Some(value) = self.get(name) else {
             return Ok(None);
         };
@@ -132,7 +132,7 @@ impl<'a> Fields<'a> {
     }
 
     /// A whole number from 0 to `most`.
-    pub fn natural(self, name: &str, most: u64) -> Result<Option<u64>, Error> {
+    pub(crate) fn natural(self, name: &str, most: u64) -> Result<Option<u64>, Error> {
         let checked = |number: i64| {
             let natural = u64::try_from(number)
                 .ok()
@@ -143,7 +143,7 @@ impl<'a> Fields<'a> {
     }
 
     /// A list of strings, or one string with commas.
-    pub fn tags(self, name: &str) -> Result<Option<Vec<String>>, Error> {
+    pub(crate) fn tags(self, name: &str) -> Result<Option<Vec<String>>, Error> {
         let Some(value) = self.get(name) else {
             return Ok(None);
         };
@@ -163,7 +163,7 @@ impl<'a> Fields<'a> {
     }
 
     /// An object. Erlang and PHP write an empty one as `[]`.
-    pub fn object(self, name: &str) -> Result<Self, Error> {
+    pub(crate) fn object(self, name: &str) -> Result<Self, Error> {
         match self.get(name) {
             Some(value @ Json::Object(_)) => Ok(Self(value)),
             Some(value) if value.as_array().is_none_or(|list| !list.is_empty()) => {
@@ -174,7 +174,7 @@ impl<'a> Fields<'a> {
     }
 
     /// A missing table is empty.
-    pub fn table(self, name: &str) -> Result<Table, Error> {
+    pub(crate) fn table(self, name: &str) -> Result<Table, Error> {
         self.object(name)?
             .0
             .as_object()
@@ -182,7 +182,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-pub fn wrong(name: &str, wanted: &str, value: &Json) -> Error {
+pub(crate) fn wrong(name: &str, wanted: &str, value: &Json) -> Error {
     let shown: String = value.to_string().chars().take(60).collect();
     invalid(format!("'{name}' must be {wanted}, not {shown}"))
 }

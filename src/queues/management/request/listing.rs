@@ -16,7 +16,7 @@ const PAGE_SIZE_MAX: usize = 500;
 const COLUMNS_MAX: usize = 100;
 
 /// The response for one object, or for a list that is given in its default order.
-pub fn respond(json: Json, url: &Url) -> Reply {
+pub(crate) fn respond(json: Json, url: &Url) -> Reply {
     let columns = columns(url, "columns")?;
     let Json::Array(mut items) = json else {
         return Ok(Response::json(200, &selected(json, &columns)));

@@ -12,14 +12,14 @@ use tabmq_queues::{Name, Queues};
 use crate::request::response::{Reply, Response, not_authorised};
 
 /// The user who has sent a request.
-pub struct Caller {
+pub(crate) struct Caller {
     /// `None` for the program that runs the server.
     pub user: Option<Name>,
     pub tags: Vec<String>,
 }
 
 impl Caller {
-    pub fn log_in(login: Option<&(String, String)>, queues: &Queues) -> Reply<Self> {
+    pub(crate) fn log_in(login: Option<&(String, String)>, queues: &Queues) -> Reply<Self> {
         let Some((name, password)) = login else {
             return Ok(Self {
                 user: None,
@@ -38,27 +38,27 @@ impl Caller {
         allowed(may, "Not management user").map(|()| caller)
     }
 
-    pub fn is_administrator(&self) -> bool {
+    pub(crate) fn is_administrator(&self) -> bool {
         self.has("administrator")
     }
 
-    pub fn is_monitor(&self) -> bool {
+    pub(crate) fn is_monitor(&self) -> bool {
         self.is_administrator() || self.has("monitoring")
     }
 
-    pub fn is_policymaker(&self) -> bool {
+    pub(crate) fn is_policymaker(&self) -> bool {
         self.is_administrator() || self.has("policymaker")
     }
 
     /// True if the caller has permissions in this virtual host.
-    pub fn has_access(&self, vhost: &str, queues: &Queues) -> bool {
+    pub(crate) fn has_access(&self, vhost: &str, queues: &Queues) -> bool {
         self.user
             .as_ref()
             .is_none_or(|user| queues.permission(vhost, user).is_some())
     }
 
     /// True if this is the caller's name.
-    pub fn is(&self, user: &str) -> bool {
+    pub(crate) fn is(&self, user: &str) -> bool {
         self.user.as_deref() == Some(user)
     }
 
@@ -68,7 +68,7 @@ impl Caller {
 }
 
 /// Refuses with this reason unless the caller may.
-pub fn allowed(may: bool, reason: &str) -> Reply<()> {
+pub(crate) fn allowed(may: bool, reason: &str) -> Reply<()> {
     if may {
         Ok(())
     } else {

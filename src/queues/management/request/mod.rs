@@ -1,11 +1,11 @@
 //! Reading a request, and writing its response.
 
-pub mod audit;
-pub mod call;
+pub(crate) mod audit;
+pub(crate) mod call;
 pub mod host;
-pub mod json;
-pub mod listing;
-pub mod login;
-pub mod rates;
-pub mod response;
-pub mod url;
+pub(crate) mod json;
+pub(crate) mod listing;
+pub(crate) mod login;
+pub(crate) mod rates;
+pub(crate) mod response;
+pub(crate) mod url;

@@ -21,7 +21,7 @@ const AGE_MAX: u64 = 366 * 24 * 3600;
 type Figure = (&'static str, &'static [Stat], Option<Stat>);
 
 /// A group of fields, with the prefix of the query parameters that ask for their samples.
-pub struct Figures(&'static str, &'static [Figure]);
+pub(crate) struct Figures(&'static str, &'static [Figure]);
 
 const MESSAGES: &[Figure] = &[
     ("confirm", &[Confirmed], None),
@@ -42,17 +42,17 @@ const MESSAGES: &[Figure] = &[
     ("ack", &[Acked], None),
 ];
 /// The `message_stats` of a channel, a virtual host or the server.
-pub const OF_CLIENTS: Figures = Figures("msg_rates", MESSAGES);
+pub(crate) const OF_CLIENTS: Figures = Figures("msg_rates", MESSAGES);
 /// The `message_stats` of a queue. The first three of `MESSAGES` don't apply to a single queue.
-pub const OF_QUEUE: Figures = Figures("msg_rates", MESSAGES.split_at(3).1);
-pub const OF_EXCHANGE: Figures = Figures(
+pub(crate) const OF_QUEUE: Figures = Figures("msg_rates", MESSAGES.split_at(3).1);
+pub(crate) const OF_EXCHANGE: Figures = Figures(
     "msg_rates",
     &[
         ("publish_in", &[Published], None),
         ("publish_out", &[Published], Some(Unroutable)),
     ],
 );
-pub const LENGTHS: Figures = Figures(
+pub(crate) const LENGTHS: Figures = Figures(
     "lengths",
     &[
         ("messages", &[Ready, Unacked], None),
@@ -60,14 +60,14 @@ pub const LENGTHS: Figures = Figures(
         ("messages_unacknowledged", &[Unacked], None),
     ],
 );
-pub const BYTES: Figures = Figures(
+pub(crate) const BYTES: Figures = Figures(
     "data_rates",
     &[
         ("recv_oct", &[ReceivedBytes], None),
         ("send_oct", &[SentBytes], None),
     ],
 );
-pub const CHURN: Figures = Figures(
+pub(crate) const CHURN: Figures = Figures(
     "churn_rates",
     &[
         ("connection_created", &[ConnectionCreated], None),
@@ -88,7 +88,7 @@ struct SampleRange {
 }
 
 /// Writes the figures of one response.
-pub struct Rates {
+pub(crate) struct Rates {
     now: Instant,
     skew: Skew,
     ranges: Vec<SampleRange>,
@@ -97,7 +97,7 @@ pub struct Rates {
 }
 
 impl Rates {
-    pub fn asked_by(url: &Url, now: Instant, skew: Skew) -> Reply<Self> {
+    pub(crate) fn asked_by(url: &Url, now: Instant, skew: Skew) -> Reply<Self> {
         let mut ranges = Vec::new();
         for Figures(prefix, _) in [LENGTHS, OF_CLIENTS, BYTES, CHURN] {
             let seconds = |name| url.natural(&format!("{prefix}_{name}"), AGE_MAX);
@@ -130,12 +130,12 @@ impl Rates {
     }
 
     /// False if the response will show no rates, so that a long list need not compute them.
-    pub fn are_wanted(&self) -> bool {
+    pub(crate) fn are_wanted(&self) -> bool {
         self.are_wanted
     }
 
     /// Refuses a response for which too many samples were asked.
-    pub fn check(&self) -> Reply<()> {
+    pub(crate) fn check(&self) -> Reply<()> {
         if self.samples.get() <= SAMPLES_MAX {
             return Ok(());
         }
@@ -145,7 +145,7 @@ impl Rates {
     }
 
     /// The fields for the sum of these objects.
-    pub fn json(&self, Figures(prefix, figures): &Figures, objects: &[Stats]) -> Json {
+    pub(crate) fn json(&self, Figures(prefix, figures): &Figures, objects: &[Stats]) -> Json {
         let range = self.ranges.iter().find(|range| range.prefix == *prefix);
         let mut fields = Map::new();
         for &(name, added, subtracted) in *figures {

@@ -5,13 +5,13 @@ use std::fmt::Write;
 use crate::request::response::{Reply, bad_request, not_found};
 
 /// A request's address after `/api/`, without escapes.
-pub struct Url {
+pub(crate) struct Url {
     segments: Vec<String>,
     query: Vec<(String, String)>,
 }
 
 impl Url {
-    pub fn parse(url: &str) -> Reply<Self> {
+    pub(crate) fn parse(url: &str) -> Reply<Self> {
         let (path, query) = url.split_once('?').unwrap_or((url, ""));
         let path = path.strip_prefix("/api/").ok_or_else(not_found)?;
         let path = path.strip_suffix('/').unwrap_or(path);
@@ -32,24 +32,24 @@ impl Url {
         Ok(url)
     }
 
-    pub fn path(&self) -> Vec<&str> {
+    pub(crate) fn path(&self) -> Vec<&str> {
         self.segments.iter().map(String::as_str).collect()
     }
 
     /// A parameter of the query. An empty one counts as missing.
-    pub fn get(&self, name: &str) -> Option<&str> {
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.query
             .iter()
             .find(|(key, value)| key == name && !value.is_empty())
             .map(|(_, value)| &**value)
     }
 
-    pub fn is_true(&self, name: &str) -> bool {
+    pub(crate) fn is_true(&self, name: &str) -> bool {
         self.get(name) == Some("true")
     }
 
     /// A parameter that is a whole number from 0 to `most`.
-    pub fn natural(&self, name: &str, most: u64) -> Reply<Option<u64>> {
+    pub(crate) fn natural(&self, name: &str, most: u64) -> Reply<Option<u64>> {
         let parse = |text: &str| {
             let number = text.parse().ok().filter(|number| *number <= most);
             number.ok_or_else(|| {
@@ -61,7 +61,7 @@ impl Url {
 }
 
 /// Escapes all but letters, digits and `.-_`.
-pub fn escaped(bytes: impl AsRef<[u8]>) -> String {
+pub(crate) fn escaped(bytes: impl AsRef<[u8]>) -> String {
     let mut text = String::new();
     for &byte in bytes.as_ref() {
         if byte.is_ascii_alphanumeric() || b".-_".contains(&byte) {
@@ -75,7 +75,7 @@ pub fn escaped(bytes: impl AsRef<[u8]>) -> String {
 }
 
 /// `None` if a `%` is not followed by two hexadecimal digits.
-pub fn unescaped(text: &str) -> Option<Vec<u8>> {
+pub(crate) fn unescaped(text: &str) -> Option<Vec<u8>> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.bytes();
     while let Some(byte) = rest.next() {

@@ -13,14 +13,17 @@ use crate::request::rates;
 use crate::request::response::{Reply, Response, bad_request, missing, not_found};
 
 /// Deletes what only an administrator may delete.
-pub fn delete(call: &mut Call, delete: impl FnOnce(&mut Queues) -> Result<(), Error>) -> Reply {
+pub(crate) fn delete(
+    call: &mut Call,
+    delete: impl FnOnce(&mut Queues) -> Result<(), Error>,
+) -> Reply {
     call.administrator()?;
     delete(call.queues)
         .map(|()| Response::empty(204))
         .map_err(|_| not_found())
 }
 
-pub fn vhosts(call: &Call) -> Reply<Json> {
+pub(crate) fn vhosts(call: &Call) -> Reply<Json> {
     let stats = call.queues.vhost_stats();
     call.visible_vhosts()
         .iter()
@@ -28,7 +31,7 @@ pub fn vhosts(call: &Call) -> Reply<Json> {
         .collect()
 }
 
-pub fn vhost(call: &Call, name: &str) -> Reply<Json> {
+pub(crate) fn vhost(call: &Call, name: &str) -> Reply<Json> {
     call.administrator()?;
     vhost_with_totals(call, name, call.queues.vhost_stats().get(name))
 }
@@ -52,7 +55,7 @@ fn vhost_with_totals(call: &Call, name: &str, stats: Option<&Stats>) -> Reply<Js
     ))
 }
 
-pub fn vhost_json(name: &str, spec: &VhostSpec) -> Json {
+pub(crate) fn vhost_json(name: &str, spec: &VhostSpec) -> Json {
     json!({ "name": name, "metadata": vhost_metadata(spec) })
 }
 
@@ -64,7 +67,7 @@ fn vhost_metadata(spec: &VhostSpec) -> Json {
     })
 }
 
-pub fn put_vhost(call: &mut Call, name: &str) -> Reply {
+pub(crate) fn put_vhost(call: &mut Call, name: &str) -> Reply {
     call.administrator()?;
     let spec = vhost_of(Fields(&call.json()?))?;
     Ok(Response::put(add_vhost(
@@ -77,7 +80,7 @@ pub fn put_vhost(call: &mut Call, name: &str) -> Reply {
 
 /// Adds or changes a virtual host. Returns true if it is new, in which case the user `creator` gets
 /// all permissions in it.
-pub fn add_vhost(
+pub(crate) fn add_vhost(
     queues: &mut Queues,
     name: &str,
     spec: VhostSpec,
@@ -91,7 +94,7 @@ pub fn add_vhost(
 }
 
 /// Reads a virtual host's spec. Each field may also be inside `metadata`, as in definitions.
-pub fn vhost_of(fields: Fields) -> Result<VhostSpec, Error> {
+pub(crate) fn vhost_of(fields: Fields) -> Result<VhostSpec, Error> {
     let metadata = fields.object("metadata")?;
     let with = |name| {
         if fields.get(name).is_some() {
@@ -119,7 +122,7 @@ pub fn vhost_of(fields: Fields) -> Result<VhostSpec, Error> {
     })
 }
 
-pub fn users(call: &Call, only_without_permissions: bool) -> Reply<Json> {
+pub(crate) fn users(call: &Call, only_without_permissions: bool) -> Reply<Json> {
     call.administrator()?;
     let queues = &*call.queues;
     let has_permissions = |user| {
@@ -133,7 +136,7 @@ pub fn users(call: &Call, only_without_permissions: bool) -> Reply<Json> {
     Ok(users.map(|(name, user)| user_json(name, user)).collect())
 }
 
-pub fn user(call: &Call, name: &str) -> Reply<Json> {
+pub(crate) fn user(call: &Call, name: &str) -> Reply<Json> {
     call.administrator()?;
     Ok(user_json(
         name,
@@ -141,7 +144,7 @@ pub fn user(call: &Call, name: &str) -> Reply<Json> {
     ))
 }
 
-pub fn user_json(name: &str, user: &User) -> Json {
+pub(crate) fn user_json(name: &str, user: &User) -> Json {
     json!({
         "name": name,
         "password_hash": BASE64_STANDARD.encode(&user.password_hash),
@@ -151,7 +154,7 @@ pub fn user_json(name: &str, user: &User) -> Json {
     })
 }
 
-pub fn put_user(call: &mut Call, name: &str) -> Reply {
+pub(crate) fn put_user(call: &mut Call, name: &str) -> Reply {
     call.administrator()?;
     let (user, flaw) = user_of(Fields(&call.json()?), call.queues)?;
     let is_new = call.queues.put_user(short("name", name)?, user)?;
@@ -167,7 +170,10 @@ pub fn put_user(call: &mut Call, name: &str) -> Reply {
 
 /// Reads a user. One with neither a password nor a hash can't log in. Nor can one with an unusable
 /// hash, and then the second value says why.
-pub fn user_of(fields: Fields, queues: &mut Queues) -> Result<(User, Option<String>), Error> {
+pub(crate) fn user_of(
+    fields: Fields,
+    queues: &mut Queues,
+) -> Result<(User, Option<String>), Error> {
     let tags = fields
         .tags("tags")?
         .ok_or_else(|| invalid("tags_not_present"))?;
@@ -196,7 +202,7 @@ fn with_password(password: &str, tags: Vec<String>, queues: &mut Queues) -> User
     )
 }
 
-pub fn hash_password(call: &mut Call, password: &str) -> Reply {
+pub(crate) fn hash_password(call: &mut Call, password: &str) -> Reply {
     call.administrator()?;
     let hash = with_password(password, Vec::new(), call.queues).password_hash;
     Ok(Response::json(
@@ -205,7 +211,7 @@ pub fn hash_password(call: &mut Call, password: &str) -> Reply {
     ))
 }
 
-pub fn delete_users(call: &mut Call) -> Reply {
+pub(crate) fn delete_users(call: &mut Call) -> Reply {
     call.administrator()?;
     let body = call.json()?;
     Fields(&body).require(&["users"])?;
@@ -217,7 +223,7 @@ pub fn delete_users(call: &mut Call) -> Reply {
 }
 
 /// All permissions, or those in one virtual host or of one user.
-pub fn permissions(call: &Call, vhost: Option<&str>, user: Option<&str>) -> Reply<Json> {
+pub(crate) fn permissions(call: &Call, vhost: Option<&str>, user: Option<&str>) -> Reply<Json> {
     call.administrator()?;
     if let Some(user) = user {
         call.queues.user(user).ok_or_else(not_found)?;
@@ -233,7 +239,7 @@ pub fn permissions(call: &Call, vhost: Option<&str>, user: Option<&str>) -> Repl
     Ok(list.into())
 }
 
-pub fn permission(call: &Call, vhost: &str, user: &str) -> Reply<Json> {
+pub(crate) fn permission(call: &Call, vhost: &str, user: &str) -> Reply<Json> {
     call.administrator()?;
     Ok(permission_json(
         vhost,
@@ -252,7 +258,7 @@ fn permission_json(vhost: &str, user: &str, permission: &Permission) -> Json {
     })
 }
 
-pub fn put_permission(call: &mut Call, vhost: &str, user: &str) -> Reply {
+pub(crate) fn put_permission(call: &mut Call, vhost: &str, user: &str) -> Reply {
     call.administrator()?;
     if call.queues.vhost(vhost).is_none() || call.queues.user(user).is_none() {
         return Err(bad_request("vhost_or_user_not_found"));
@@ -263,7 +269,7 @@ pub fn put_permission(call: &mut Call, vhost: &str, user: &str) -> Reply {
     ))
 }
 
-pub fn permission_of(fields: Fields) -> Result<Permission, Error> {
+pub(crate) fn permission_of(fields: Fields) -> Result<Permission, Error> {
     fields.require(&["configure", "write", "read"])?;
     Permission::new(
         fields.required("configure")?,
@@ -272,7 +278,7 @@ pub fn permission_of(fields: Fields) -> Result<Permission, Error> {
     )
 }
 
-pub fn policies(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn policies(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
         list.extend(
@@ -284,7 +290,7 @@ pub fn policies(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     Ok(list.into())
 }
 
-pub fn policy(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
+pub(crate) fn policy(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.policymaker(vhost)?;
     Ok(policy_json(
         vhost,
@@ -293,7 +299,7 @@ pub fn policy(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     ))
 }
 
-pub fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
+pub(crate) fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
     json!({
         "vhost": vhost,
         "name": name,
@@ -304,7 +310,7 @@ pub fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
     })
 }
 
-pub fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
     call.queues
         .vhost(vhost)
@@ -325,7 +331,7 @@ pub fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
     )?))
 }
 
-pub fn policy_of(fields: Fields) -> Result<Policy, Error> {
+pub(crate) fn policy_of(fields: Fields) -> Result<Policy, Error> {
     fields.require(&["pattern", "definition"])?;
     let pattern = fields.required("pattern")?;
     let apply_to = fields.text("apply-to")?;
@@ -338,7 +344,7 @@ pub fn policy_of(fields: Fields) -> Result<Policy, Error> {
     )
 }
 
-pub fn delete_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn delete_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
     call.queues
         .delete_policy(vhost, name)

@@ -11,13 +11,13 @@ use crate::request::response::{Reply, Response, not_found};
 use crate::request::url::{escaped, unescaped};
 
 /// The source and the destination that a path names.
-pub struct Ends<'a> {
+pub(crate) struct Ends<'a> {
     pub vhost: &'a str,
     pub source: &'a str,
     pub destination: Destination,
 }
 
-pub fn all(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn all(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
         list.extend(
@@ -34,7 +34,7 @@ pub fn all(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     Ok(list.into())
 }
 
-pub fn from(call: &Call, vhost: &str, source: &str) -> Reply<Json> {
+pub(crate) fn from(call: &Call, vhost: &str, source: &str) -> Reply<Json> {
     call.see(vhost)?;
     Ok(match source {
         "" => call
@@ -51,14 +51,14 @@ pub fn from(call: &Call, vhost: &str, source: &str) -> Reply<Json> {
 }
 
 /// The bindings to a destination, from any source.
-pub fn to(call: &Call, ends: &Ends) -> Reply<Json> {
+pub(crate) fn to(call: &Call, ends: &Ends) -> Reply<Json> {
     Ok(found(call, ends)?
         .iter()
         .map(|(source, it)| binding_json(ends.vhost, source, it))
         .collect())
 }
 
-pub fn between(call: &Call, ends: &Ends) -> Reply<Json> {
+pub(crate) fn between(call: &Call, ends: &Ends) -> Reply<Json> {
     let found = found(call, ends)?
         .into_iter()
         .filter(|(source, _)| **source == *ends.source);
@@ -67,7 +67,7 @@ pub fn between(call: &Call, ends: &Ends) -> Reply<Json> {
         .collect())
 }
 
-pub fn one(call: &Call, ends: &Ends, key: &str) -> Reply<Json> {
+pub(crate) fn one(call: &Call, ends: &Ends, key: &str) -> Reply<Json> {
     Ok(binding_json(
         ends.vhost,
         ends.source,
@@ -75,7 +75,7 @@ pub fn one(call: &Call, ends: &Ends, key: &str) -> Reply<Json> {
     ))
 }
 
-pub fn post(call: &mut Call, ends: &Ends) -> Reply {
+pub(crate) fn post(call: &mut Call, ends: &Ends) -> Reply {
     call.open(ends.vhost)?;
     let binding = binding_of(Fields(&call.json()?), ends.destination.clone())?;
     // Relative to the request's path, which ends with the destination.
@@ -85,7 +85,7 @@ pub fn post(call: &mut Call, ends: &Ends) -> Reply {
     Ok(Response::json(201, &json!({ "location": location })))
 }
 
-pub fn binding_of(fields: Fields, destination: Destination) -> Result<Binding, Error> {
+pub(crate) fn binding_of(fields: Fields, destination: Destination) -> Result<Binding, Error> {
     let key = short("routing_key", fields.text("routing_key")?.unwrap_or(""))?;
     Ok(Binding {
         destination,
@@ -94,7 +94,7 @@ pub fn binding_of(fields: Fields, destination: Destination) -> Result<Binding, E
     })
 }
 
-pub fn delete(call: &mut Call, ends: &Ends, key: &str) -> Reply {
+pub(crate) fn delete(call: &mut Call, ends: &Ends, key: &str) -> Reply {
     let binding = find(call, ends, key)?;
     call.open(ends.vhost)?;
     call.queues.unbind(call.session, ends.source, binding)?;
@@ -149,7 +149,7 @@ fn binding_json(vhost: &str, source: &str, binding: &Binding) -> Json {
 }
 
 /// What was declared.
-pub fn binding_definition(vhost: &str, source: &str, binding: &Binding) -> Json {
+pub(crate) fn binding_definition(vhost: &str, source: &str, binding: &Binding) -> Json {
     let (kind, destination) = parts(&binding.destination);
     json!({
         "source": source,
@@ -162,7 +162,7 @@ pub fn binding_definition(vhost: &str, source: &str, binding: &Binding) -> Json 
 }
 
 /// The type and the name.
-pub fn parts(destination: &Destination) -> (&'static str, &str) {
+pub(crate) fn parts(destination: &Destination) -> (&'static str, &str) {
     match destination {
         Destination::Queue(name) => ("queue", name),
         Destination::Exchange(name) => ("exchange", name),

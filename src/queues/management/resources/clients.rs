@@ -15,7 +15,7 @@ use crate::resources::status::{NODE, channel_count};
 
 const NOT_OWN: &str = "User not authorised to access object";
 
-pub fn connections(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn connections(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let host = call.host();
     Ok(visible(call, vhost)?
         .iter()
@@ -23,7 +23,7 @@ pub fn connections(call: &Call, vhost: Option<&str>) -> Reply<Json> {
         .collect())
 }
 
-pub fn connections_of(call: &Call, user: &str) -> Reply<Json> {
+pub(crate) fn connections_of(call: &Call, user: &str) -> Reply<Json> {
     allowed(call.caller.is_monitor() || call.caller.is(user), NOT_OWN)?;
     let host = call.host();
     Ok(listed(call.queues)
@@ -32,11 +32,11 @@ pub fn connections_of(call: &Call, user: &str) -> Reply<Json> {
         .collect())
 }
 
-pub fn connection(call: &Call, name: &str) -> Reply<Json> {
+pub(crate) fn connection(call: &Call, name: &str) -> Reply<Json> {
     Ok(connection_json(call, &call.host(), &named(call, name)?))
 }
 
-pub fn close(call: &mut Call, name: &str) -> Reply {
+pub(crate) fn close(call: &mut Call, name: &str) -> Reply {
     let connection = named(call, name)?;
     allowed(
         call.caller.is_administrator() || call.caller.is(&connection.client.user),
@@ -46,7 +46,7 @@ pub fn close(call: &mut Call, name: &str) -> Reply {
     Ok(evict(call, &[id]))
 }
 
-pub fn close_all_of(call: &mut Call, user: &str) -> Reply {
+pub(crate) fn close_all_of(call: &mut Call, user: &str) -> Reply {
     allowed(
         call.caller.is_administrator() || call.caller.is(user),
         NOT_OWN,
@@ -71,19 +71,19 @@ fn evict(call: &mut Call, connections: &[ConnectionId]) -> Response {
     Response::empty(204)
 }
 
-pub fn channels(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn channels(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     Ok(visible(call, vhost)?
         .iter()
         .flat_map(|it| channel_list(call, it))
         .collect())
 }
 
-pub fn channels_of(call: &Call, connection: &str) -> Reply<Json> {
+pub(crate) fn channels_of(call: &Call, connection: &str) -> Reply<Json> {
     Ok(channel_list(call, &named(call, connection)?).into())
 }
 
 /// The sessions of AMQP 1.0 that have links. Each link is a session of the queues.
-pub fn sessions_of(call: &Call, name: &str) -> Reply<Json> {
+pub(crate) fn sessions_of(call: &Call, name: &str) -> Reply<Json> {
     let queues = &*call.queues;
     let connection = named(call, name)?;
     let is_jms = connection.client.properties.get(CLIENT_ID).is_some();
@@ -128,7 +128,7 @@ fn link_json(link: &LinkDescription, view: &SessionView) -> Json {
 }
 
 /// A channel's name is its connection's name, followed by its number in parentheses.
-pub fn channel(call: &Call, name: &str) -> Reply<Json> {
+pub(crate) fn channel(call: &Call, name: &str) -> Reply<Json> {
     let (connection, number) = name
         .strip_suffix(')')
         .and_then(|it| it.rsplit_once(" ("))
@@ -152,7 +152,7 @@ pub fn channel(call: &Call, name: &str) -> Reply<Json> {
     Ok(json)
 }
 
-pub fn consumers(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn consumers(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
         list.extend(
@@ -165,7 +165,7 @@ pub fn consumers(call: &Call, vhost: Option<&str>) -> Reply<Json> {
 }
 
 /// The connections of clients, without those of management requests and the server's own work.
-pub fn listed(queues: &Queues) -> impl Iterator<Item = ConnectionView<'_>> {
+pub(crate) fn listed(queues: &Queues) -> impl Iterator<Item = ConnectionView<'_>> {
     queues
         .connections()
         .filter(|connection| connection.client.protocol.is_some())
@@ -195,7 +195,7 @@ fn named<'a>(call: &'a Call, name: &str) -> Reply<ConnectionView<'a>> {
 }
 
 /// The name that the client has given its connection.
-pub fn label<'a>(connection: &ConnectionView<'a>) -> Option<&'a str> {
+pub(crate) fn label<'a>(connection: &ConnectionView<'a>) -> Option<&'a str> {
     connection
         .client
         .properties
@@ -246,7 +246,7 @@ fn connection_json(call: &Call, process: &Host, connection: &ConnectionView) -> 
     merged(json, connection_details(connection))
 }
 
-pub fn connection_details(connection: &ConnectionView) -> Json {
+pub(crate) fn connection_details(connection: &ConnectionView) -> Json {
     let name = &connection.client.name;
     let (host, port) = address(name.split_once(" -> ").map_or("", |(peer, _)| peer));
     // Never null, even for a shovel or a page, or rabbitmqadmin would refuse the whole list.
@@ -298,7 +298,7 @@ fn channel_json(call: &Call, connection: &ConnectionView, session: &SessionView)
     json
 }
 
-pub fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> Json {
+pub(crate) fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> Json {
     let number = consumer.session.number;
     let channel = queues
         .connection(consumer.session.connection)

@@ -11,7 +11,7 @@ use crate::resources::status::{NODE, alarm, listener_json};
 
 const DAY_MS: u64 = 24 * 3600 * 1000;
 
-pub fn aliveness(call: &Call, vhost: &str) -> Reply<Json> {
+pub(crate) fn aliveness(call: &Call, vhost: &str) -> Reply<Json> {
     call.see(vhost)?;
     allowed(
         call.caller.has_access(vhost, call.queues),
@@ -21,7 +21,7 @@ pub fn aliveness(call: &Call, vhost: &str) -> Reply<Json> {
 }
 
 /// `check`: the path after `/api/health/checks/`.
-pub fn check(call: &Call, check: &[&str]) -> Option<Reply<Json>> {
+pub(crate) fn check(call: &Call, check: &[&str]) -> Option<Reply<Json>> {
     Some(match *check {
         ["alarms" | "local-alarms"] => call.blocked.map_or(passed(json!({})), |why| {
             let alarms = json!({ "alarms": [json!({ "node": NODE, "resource": alarm(why) })] });

@@ -1,10 +1,10 @@
 //! RabbitMQ's endpoints for what a server has: accounts, topology, clients and its own status.
 
-pub mod accounts;
-pub mod bindings;
-pub mod clients;
-pub mod health;
-pub mod parameters;
-pub mod status;
-pub mod topology;
-pub mod unsupported;
+pub(crate) mod accounts;
+pub(crate) mod bindings;
+pub(crate) mod clients;
+pub(crate) mod health;
+pub(crate) mod parameters;
+pub(crate) mod status;
+pub(crate) mod topology;
+pub(crate) mod unsupported;

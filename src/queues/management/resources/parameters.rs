@@ -8,17 +8,17 @@ use crate::request::json::{Fields, short, value_json, wrong};
 use crate::request::response::{Reply, Response, missing, not_found};
 use crate::resources::status::{NODE, global_parameter};
 
-pub const SHOVEL: &str = "shovel";
+pub(crate) const SHOVEL: &str = "shovel";
 
 /// Those that were set.
-pub fn stored_globals(queues: &Queues) -> Vec<Json> {
+pub(crate) fn stored_globals(queues: &Queues) -> Vec<Json> {
     let names = queues.parameters("").map(|(_, name, _)| name);
     names
         .map(|name| json!({ "name": &**name, "value": global_parameter(queues, name) }))
         .collect()
 }
 
-pub fn globals(call: &Call) -> Reply<Json> {
+pub(crate) fn globals(call: &Call) -> Reply<Json> {
     call.global_policymaker()?;
     let mut list = stored_globals(call.queues);
     // RabbitMQ always lists it.
@@ -28,7 +28,7 @@ pub fn globals(call: &Call) -> Reply<Json> {
     Ok(list.into())
 }
 
-pub fn global(call: &Call, name: &str) -> Reply<Json> {
+pub(crate) fn global(call: &Call, name: &str) -> Reply<Json> {
     let Json::Array(list) = globals(call)? else {
         return Err(not_found());
     };
@@ -37,7 +37,7 @@ pub fn global(call: &Call, name: &str) -> Reply<Json> {
         .ok_or_else(not_found)
 }
 
-pub fn put_global(call: &mut Call, name: &str) -> Reply {
+pub(crate) fn put_global(call: &mut Call, name: &str) -> Reply {
     call.global_policymaker()?;
     let body = call.json()?;
     Ok(Response::put(store_global(
@@ -47,7 +47,7 @@ pub fn put_global(call: &mut Call, name: &str) -> Reply {
     )?))
 }
 
-pub fn store_global(queues: &mut Queues, name: &str, fields: Fields) -> Result<bool, Error> {
+pub(crate) fn store_global(queues: &mut Queues, name: &str, fields: Fields) -> Result<bool, Error> {
     fields.require(&["value"])?;
     let value = &fields.0["value"];
     if name == "cluster_name" && !value.is_string() {
@@ -62,7 +62,7 @@ pub fn store_global(queues: &mut Queues, name: &str, fields: Fields) -> Result<b
     )
 }
 
-pub fn delete_global(call: &mut Call, name: &str) -> Reply {
+pub(crate) fn delete_global(call: &mut Call, name: &str) -> Reply {
     call.global_policymaker()?;
     call.queues
         .delete_parameter("", "", name)
@@ -70,7 +70,7 @@ pub fn delete_global(call: &mut Call, name: &str) -> Reply {
         .map_err(|_| not_found())
 }
 
-pub fn put_cluster_name(call: &mut Call) -> Reply {
+pub(crate) fn put_cluster_name(call: &mut Call) -> Reply {
     call.administrator()?;
     let value = json!({ "value": Fields(&call.json()?).name("name")? });
     store_global(call.queues, "cluster_name", Fields(&value))?;
@@ -78,7 +78,7 @@ pub fn put_cluster_name(call: &mut Call) -> Reply {
 }
 
 /// Only for policymakers, since a shovel's URIs can have passwords.
-pub fn list(call: &Call, component: Option<&str>, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn list(call: &Call, component: Option<&str>, vhost: Option<&str>) -> Reply<Json> {
     call.global_policymaker()?;
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
@@ -93,7 +93,7 @@ pub fn list(call: &Call, component: Option<&str>, vhost: Option<&str>) -> Reply<
     Ok(list.into())
 }
 
-pub fn shovel(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
+pub(crate) fn shovel(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.policymaker(vhost)?;
     Ok(parameter_json(
         vhost,
@@ -105,11 +105,11 @@ pub fn shovel(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     ))
 }
 
-pub fn parameter_json(vhost: &str, component: &str, name: &str, value: &Value) -> Json {
+pub(crate) fn parameter_json(vhost: &str, component: &str, name: &str, value: &Value) -> Json {
     json!({ "vhost": vhost, "component": component, "name": name, "value": value_json(value) })
 }
 
-pub fn put_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn put_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
     call.queues
         .vhost(vhost)
@@ -130,7 +130,7 @@ pub fn put_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
 }
 
 /// Some clients write `null` for the settings that they leave out.
-pub fn shovel_of(fields: Fields) -> Result<Value, Error> {
+pub(crate) fn shovel_of(fields: Fields) -> Result<Value, Error> {
     fields.require(&["value"])?;
     let mut settings = fields
         .object("value")?
@@ -144,7 +144,7 @@ pub fn shovel_of(fields: Fields) -> Result<Value, Error> {
         .map(Value::Table)
 }
 
-pub fn delete_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn delete_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
     call.queues
         .delete_parameter(vhost, SHOVEL, name)
@@ -152,7 +152,7 @@ pub fn delete_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
         .map_err(|_| not_found())
 }
 
-pub fn restart_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn restart_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.policymaker(vhost)?;
     call.queues
         .restart_shovel(vhost, name)
@@ -160,7 +160,7 @@ pub fn restart_shovel(call: &mut Call, vhost: &str, name: &str) -> Reply {
         .map_err(|_| not_found())
 }
 
-pub fn statuses(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn statuses(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     call.monitor()?;
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
@@ -173,7 +173,7 @@ pub fn statuses(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     Ok(list.into())
 }
 
-pub fn status(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
+pub(crate) fn status(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.monitor()?;
     call.see(vhost)?;
     let shovel = call.queues.shovels(vhost).find(|it| **it.name == *name);

@@ -10,7 +10,7 @@ use crate::request::rates;
 use crate::request::response::{Reply, Response, bad_request, not_found};
 
 /// The name of the node, and of the cluster until it gets another.
-pub const NODE: &str = "rabbit@tabmq";
+pub(crate) const NODE: &str = "rabbit@tabmq";
 
 /// The flags that clients look for before they use a feature that tabmq has.
 const FEATURE_FLAGS: [&str; 8] = [
@@ -39,11 +39,11 @@ const PLUGINS: [&str; 10] = [
 ];
 
 /// The version of RabbitMQ whose API this is. Tools choose their requests by it.
-pub fn version(queues: &Queues) -> &'static str {
+pub(crate) fn version(queues: &Queues) -> &'static str {
     RabbitMqVersion::of(queues).release()
 }
 
-pub fn overview(call: &Call) -> Reply<Json> {
+pub(crate) fn overview(call: &Call) -> Reply<Json> {
     let queues = &*call.queues;
     let vhosts = call.visible_vhosts();
     let host = call.host();
@@ -97,7 +97,7 @@ pub fn overview(call: &Call) -> Reply<Json> {
     }))
 }
 
-pub fn listener_json(listener: &Listener) -> Json {
+pub(crate) fn listener_json(listener: &Listener) -> Json {
     json!({
         "node": NODE,
         "protocol": listener.protocol,
@@ -108,17 +108,17 @@ pub fn listener_json(listener: &Listener) -> Json {
 }
 
 /// The queues keep its value as the text of its JSON.
-pub fn global_parameter(queues: &Queues, name: &str) -> Option<Json> {
+pub(crate) fn global_parameter(queues: &Queues, name: &str) -> Option<Json> {
     serde_json::from_str(queues.parameter("", "", name).and_then(Value::as_str)?).ok()
 }
 
-pub fn cluster_name(queues: &Queues) -> Json {
+pub(crate) fn cluster_name(queues: &Queues) -> Json {
     global_parameter(queues, "cluster_name")
         .filter(Json::is_string)
         .unwrap_or(NODE.into())
 }
 
-pub fn node(call: &Call, name: &str) -> Reply<Json> {
+pub(crate) fn node(call: &Call, name: &str) -> Reply<Json> {
     call.monitor()?;
     if name != NODE {
         return Err(not_found());
@@ -147,7 +147,7 @@ pub fn node(call: &Call, name: &str) -> Reply<Json> {
 
 /// RabbitMQ's alarm for a reason to block publishers. A journal that is unavailable counts as its
 /// disk.
-pub fn alarm(reason: &str) -> &'static str {
+pub(crate) fn alarm(reason: &str) -> &'static str {
     if reason == "lowMemory" {
         "memory"
     } else {
@@ -155,12 +155,12 @@ pub fn alarm(reason: &str) -> &'static str {
     }
 }
 
-pub fn whoami(call: &Call) -> Json {
+pub(crate) fn whoami(call: &Call) -> Json {
     let name = call.caller.user.as_deref().unwrap_or("");
     json!({ "name": name, "tags": call.caller.tags.clone(), "is_internal_user": true })
 }
 
-pub fn feature_flags() -> Json {
+pub(crate) fn feature_flags() -> Json {
     let flag = |name: &str| {
         json!({
             "name": name,
@@ -175,7 +175,7 @@ pub fn feature_flags() -> Json {
 }
 
 /// They are all enabled already.
-pub fn enable_feature_flag(call: &Call, name: &str) -> Reply {
+pub(crate) fn enable_feature_flag(call: &Call, name: &str) -> Reply {
     call.administrator()?;
     let unknown = || bad_request(format!("tabmq has no feature flag '{name:.255}'"));
     FEATURE_FLAGS
@@ -185,7 +185,7 @@ pub fn enable_feature_flag(call: &Call, name: &str) -> Reply {
 }
 
 /// AMQP 1.0 has no channels: its sessions of the queues stand for links.
-pub fn channel_count(connection: &ConnectionView) -> u32 {
+pub(crate) fn channel_count(connection: &ConnectionView) -> u32 {
     if connection.client.protocol == Some("AMQP 1-0") {
         0
     } else {
@@ -194,7 +194,7 @@ pub fn channel_count(connection: &ConnectionView) -> u32 {
 }
 
 /// What RabbitMQ 4.2 has deprecated and tabmq does, so that a team can find it before it upgrades.
-pub fn deprecated_features(call: &Call, only_used: bool) -> Reply<Json> {
+pub(crate) fn deprecated_features(call: &Call, only_used: bool) -> Reply<Json> {
     call.administrator()?;
     let state = &*call.queues;
     let mut queues = state.vhosts().flat_map(|(vhost, _)| state.queues(vhost));

@@ -13,7 +13,7 @@ use crate::request::rates;
 use crate::request::response::{Reply, Response, bad_request, not_found};
 use crate::resources::{clients, status};
 
-pub fn exchanges(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn exchanges(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
         list.extend(
@@ -25,7 +25,7 @@ pub fn exchanges(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     Ok(list.into())
 }
 
-pub fn exchange(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
+pub(crate) fn exchange(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.see(vhost)?;
     Ok(exchange_json(
         call,
@@ -54,7 +54,7 @@ fn exchange_json(call: &Call, vhost: &str, exchange: &ExchangeView) -> Json {
 }
 
 /// What was declared.
-pub fn exchange_definition(vhost: &str, exchange: &ExchangeView) -> Json {
+pub(crate) fn exchange_definition(vhost: &str, exchange: &ExchangeView) -> Json {
     json!({
         "name": &**exchange.name,
         "vhost": vhost,
@@ -66,7 +66,7 @@ pub fn exchange_definition(vhost: &str, exchange: &ExchangeView) -> Json {
     })
 }
 
-pub fn put_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn put_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.open(vhost)?;
     let spec = exchange_of(Fields(&call.json()?), false)?;
     let is_new = call.queues.exchange(vhost, name).is_none();
@@ -77,7 +77,7 @@ pub fn put_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
 
 /// Reads an exchange's spec. `durable` is the default, which differs between a request and a file
 /// of definitions.
-pub fn exchange_of(fields: Fields, durable: bool) -> Result<ExchangeSpec, Error> {
+pub(crate) fn exchange_of(fields: Fields, durable: bool) -> Result<ExchangeSpec, Error> {
     Ok(ExchangeSpec {
         kind: fields.text("type")?.unwrap_or("direct").to_owned(),
         durable: fields.flag("durable", durable)?,
@@ -87,7 +87,7 @@ pub fn exchange_of(fields: Fields, durable: bool) -> Result<ExchangeSpec, Error>
     })
 }
 
-pub fn delete_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn delete_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
     exchange(call, vhost, name)?;
     call.open(vhost)?;
     call.queues
@@ -95,7 +95,7 @@ pub fn delete_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
     Ok(Response::empty(204))
 }
 
-pub fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+pub(crate) fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
         let mut queues: Vec<_> = call.queues.queues(&vhost).collect();
@@ -105,7 +105,7 @@ pub fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     Ok(list.into())
 }
 
-pub fn queue(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
+pub(crate) fn queue(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
     call.see(vhost)?;
     let queues = &*call.queues;
     let mut json = queue_json(
@@ -200,7 +200,7 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
 
 /// What was declared. The arguments always have the type, so that they mean the same in any virtual
 /// host.
-pub fn queue_definition(vhost: &str, queue: &QueueView) -> Json {
+pub(crate) fn queue_definition(vhost: &str, queue: &QueueView) -> Json {
     let kind = json!({ "x-queue-type": queue.settings.kind.as_str() });
     json!({
         "name": &**queue.name,
@@ -211,7 +211,7 @@ pub fn queue_definition(vhost: &str, queue: &QueueView) -> Json {
     })
 }
 
-pub fn put_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn put_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
     call.open(vhost)?;
     if short("queue", name)?.is_empty() {
         return Err(bad_request("the queue needs a name"));
@@ -224,7 +224,7 @@ pub fn put_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
 }
 
 /// Reads a queue's spec. `durable` is the default, as in `exchange_of`.
-pub fn queue_of(fields: Fields, durable: bool) -> Result<QueueSpec, Error> {
+pub(crate) fn queue_of(fields: Fields, durable: bool) -> Result<QueueSpec, Error> {
     Ok(QueueSpec {
         durable: fields.flag("durable", durable)?,
         exclusive: false,
@@ -233,7 +233,7 @@ pub fn queue_of(fields: Fields, durable: bool) -> Result<QueueSpec, Error> {
     })
 }
 
-pub fn delete_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn delete_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
     open_for(call, vhost, name)?;
     call.queues.delete_queue(
         call.session,
@@ -244,7 +244,7 @@ pub fn delete_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
     Ok(Response::empty(204))
 }
 
-pub fn purge(call: &mut Call, vhost: &str, name: &str) -> Reply {
+pub(crate) fn purge(call: &mut Call, vhost: &str, name: &str) -> Reply {
     open_for(call, vhost, name)?;
     call.queues.purge(call.session, name)?;
     Ok(Response::empty(204))

@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 use crate::request::response::{Reply, Response, bad_request};
 
 /// Says that tabmq lacks a component of parameters.
-pub fn lacking_component(component: &str) -> String {
+pub(crate) fn lacking_component(component: &str) -> String {
     match component {
         "federation" | "federation-upstream" | "federation-upstream-set" => {
             "tabmq has no federation".into()
@@ -20,7 +20,7 @@ pub fn lacking_component(component: &str) -> String {
 }
 
 /// The answer to a request that matches no endpoint.
-pub fn answer(method: &str, path: &[&str]) -> Reply<Json> {
+pub(crate) fn answer(method: &str, path: &[&str]) -> Reply<Json> {
     let Some((sentence, is_list)) = lacking(path) else {
         let reason = "tabmq's management API has no such endpoint";
         return Err(Response::error(404, "Object Not Found", reason));

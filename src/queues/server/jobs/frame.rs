@@ -165,7 +165,7 @@ pub enum Response<'a> {
 }
 
 /// Takes the next request, if it is whole.
-pub fn read(input: &mut BytesMut) -> Option<serde_json::Result<Request>> {
+pub(crate) fn read(input: &mut BytesMut) -> Option<serde_json::Result<Request>> {
     let mut rest = &input[..];
     let head = rest.try_get_u32().ok()? as usize;
     let body = rest.try_get_u32().ok()? as usize;
@@ -178,7 +178,7 @@ pub fn read(input: &mut BytesMut) -> Option<serde_json::Result<Request>> {
     Some(request.map(|request| Request { body, ..request }))
 }
 
-pub fn write(output: &mut Vec<u8>, response: &Response, body: &[u8]) {
+pub(crate) fn write(output: &mut Vec<u8>, response: &Response, body: &[u8]) {
     let head = serde_json::to_vec(response).expect("it has only texts and numbers");
     output.put_u32(head.len() as u32);
     output.put_u32(body.len() as u32);

@@ -20,7 +20,7 @@ use tabmq_queues::{
 
 use crate::host::WINDOW_BYTES;
 use frame::{Op, Request, Response};
-pub use roster::Roster;
+pub(crate) use roster::Roster;
 use watch::{Notice, Watch};
 
 const FAILURE: &str = "x-job-failure";
@@ -59,7 +59,7 @@ impl<T> PendingReply<T> {
 
 /// The server's side of one connection of `tabmq/jobs`.
 #[derive(Debug, Clone, Default)]
-pub struct Connection {
+pub(crate) struct Connection {
     id: u64,
     name: String,
     jobs_name: String,
@@ -88,7 +88,7 @@ pub struct Connection {
 }
 
 impl Connection {
-    pub fn new(id: ConnectionId, name: String) -> Self {
+    pub(crate) fn new(id: ConnectionId, name: String) -> Self {
         Self {
             id: id.0,
             name,
@@ -96,7 +96,7 @@ impl Connection {
         }
     }
 
-    pub fn receive(&mut self, bytes: &[u8]) {
+    pub(crate) fn receive(&mut self, bytes: &[u8]) {
         self.input.extend_from_slice(bytes);
         self.read += bytes.len();
         self.watch.has_heard = true;
@@ -104,17 +104,17 @@ impl Connection {
     }
 
     /// The name of its job queue, once it has opened one.
-    pub fn jobs_name(&self) -> Option<&str> {
+    pub(crate) fn jobs_name(&self) -> Option<&str> {
         self.jobs.as_ref().map(|_| self.jobs_name.as_str())
     }
 
     /// True while a request or a reply waits for the journal, or for the client to read its output.
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         self.next.is_some() || !self.writes.is_empty() || !self.removals.is_empty()
     }
 
     /// Does what is due. `Roster` says when to call it. True if the queues may have new outputs.
-    pub fn serve(
+    pub(crate) fn serve(
         &mut self,
         now: Instant,
         is_blocked: bool,
@@ -156,7 +156,7 @@ impl Connection {
         self.watch(now, queues) || has_worked
     }
 
-    pub fn take_output(&mut self, output: Output, queues: &mut Queues) {
+    pub(crate) fn take_output(&mut self, output: Output, queues: &mut Queues) {
         match output {
             Output::Delivery(_, delivery) => match (delivery.id, &self.reading) {
                 (Some(id), _) => match &self.jobs {
@@ -224,7 +224,7 @@ impl Connection {
     }
 
     /// Tells the worker to stop the running jobs, which a reset has deleted.
-    pub fn cancel_deleted(&mut self) {
+    pub(crate) fn cancel_deleted(&mut self) {
         self.send(&Response::Reset);
         self.notices.push(Notice::Cancelled);
     }

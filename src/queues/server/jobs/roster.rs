@@ -5,14 +5,14 @@ use tabmq_queues::{ConnectionId, JobQueue, Queues};
 
 /// The connections by the name of their jobs, and those that are to be served.
 #[derive(Debug, Clone, Default)]
-pub struct Roster {
+pub(crate) struct Roster {
     by_name: SortedMap<String, Vec<ConnectionId>>,
     due: SortedSet<ConnectionId>,
 }
 
 impl Roster {
     /// Registers a connection that has opened the job queue of this name.
-    pub fn add(&mut self, name: &str, connection: ConnectionId) {
+    pub(crate) fn add(&mut self, name: &str, connection: ConnectionId) {
         self.by_name
             .entry(name.to_owned())
             .or_default()
@@ -20,7 +20,7 @@ impl Roster {
     }
 
     /// Removes a connection that has closed.
-    pub fn remove(&mut self, name: &str, connection: ConnectionId) {
+    pub(crate) fn remove(&mut self, name: &str, connection: ConnectionId) {
         let Some(connections) = self.by_name.get_mut(name) else {
             return;
         };
@@ -31,17 +31,17 @@ impl Roster {
     }
 
     /// The connections that have opened the jobs of this name.
-    pub fn of(&self, name: &str) -> Vec<ConnectionId> {
+    pub(crate) fn of(&self, name: &str) -> Vec<ConnectionId> {
         self.by_name.get(name).cloned().unwrap_or_default()
     }
 
     /// Marks a connection to be served in the next turn.
-    pub fn wake(&mut self, connection: ConnectionId) {
+    pub(crate) fn wake(&mut self, connection: ConnectionId) {
         self.due.insert(connection);
     }
 
     /// Wakes the connections whose jobs have changed. True if there are any.
-    pub fn wake_changed(&mut self, queues: &mut Queues) -> bool {
+    pub(crate) fn wake_changed(&mut self, queues: &mut Queues) -> bool {
         let mut changed = Vec::new();
         let mut add =
             |name: &str| changed.extend(self.by_name.get(name).into_iter().flatten().copied());
@@ -54,7 +54,7 @@ impl Roster {
     }
 
     /// The connections that were woken since the last call, oldest first.
-    pub fn take_due(&mut self) -> SortedSet<ConnectionId> {
+    pub(crate) fn take_due(&mut self) -> SortedSet<ConnectionId> {
         std::mem::take(&mut self.due)
     }
 }

@@ -21,7 +21,7 @@ const UNREAD_BYTES_MAX: usize = 32 << 20;
 
 /// An event that is passed on to the connections of the same job queue.
 #[derive(Debug, Clone)]
-pub enum Notice {
+pub(crate) enum Notice {
     Done {
         id: String,
         note: String,
@@ -77,7 +77,7 @@ pub(super) struct Watch {
 }
 
 impl Connection {
-    pub fn deadline(&self) -> Option<Instant> {
+    pub(crate) fn deadline(&self) -> Option<Instant> {
         let pause_ends_at = self.told_pause.and_then(|pause| Some(pause.refusal?.1));
         let Watch {
             counts_at,
@@ -92,13 +92,13 @@ impl Connection {
     }
 
     /// The notices since the last call, with the name of their job queue.
-    pub fn take_notices(&mut self) -> Option<(String, Vec<Notice>)> {
+    pub(crate) fn take_notices(&mut self) -> Option<(String, Vec<Notice>)> {
         (!self.notices.is_empty())
             .then(|| (self.jobs_name.clone(), std::mem::take(&mut self.notices)))
     }
 
     /// Sends the client the notices that concern it.
-    pub fn tell(&mut self, notices: &[Notice], queues: &mut Queues) {
+    pub(crate) fn tell(&mut self, notices: &[Notice], queues: &mut Queues) {
         let Some(jobs) = &self.jobs else { return };
         if notices
             .iter()

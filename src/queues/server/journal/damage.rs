@@ -22,15 +22,15 @@ pub struct Damage {
 
 /// Reports that the host has not taken.
 #[derive(Debug, Clone, Default)]
-pub struct Reports(Vec<Damage>);
+pub(crate) struct Reports(Vec<Damage>);
 
 impl Reports {
-    pub fn unreadable(&mut self, offsets: Range<i64>) {
+    pub(crate) fn unreadable(&mut self, offsets: Range<i64>) {
         let what = "are damaged or missing. Messages stored there are lost, and those acknowledged there may come again";
         self.add("unreadable", offsets, what);
     }
 
-    pub fn foreign(&mut self, offsets: Range<i64>) {
+    pub(crate) fn foreign(&mut self, offsets: Range<i64>) {
         self.add(
             "foreign",
             offsets,
@@ -38,7 +38,7 @@ impl Reports {
         );
     }
 
-    pub fn repaired(&mut self, offsets: Range<i64>, repair: &str) {
+    pub(crate) fn repaired(&mut self, offsets: Range<i64>, repair: &str) {
         let message = format!("{JOURNAL_TOPIC} has lost definitions: {repair}");
         self.0.push(Damage {
             kind: "definitions",
@@ -71,7 +71,7 @@ impl Reports {
         });
     }
 
-    pub fn take(&mut self) -> Vec<Damage> {
+    pub(crate) fn take(&mut self) -> Vec<Damage> {
         std::mem::take(&mut self.0)
     }
 }

@@ -6,11 +6,11 @@ use crate::JOURNAL_TOPIC;
 use crate::partition::Failure;
 
 /// The advice at the end of an error about a journal that can't be read.
-pub const SALVAGE: &str = "Its records are unchanged. To save all that is readable, run `tabmq salvage DIR OUT.zip`, or call salvage() in a browser.";
+pub(crate) const SALVAGE: &str = "Its records are unchanged. To save all that is readable, run `tabmq salvage DIR OUT.zip`, or call salvage() in a browser.";
 
 /// An error after which the server can't use its journal, and ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum FatalError {
+pub(crate) enum FatalError {
     /// The journal no longer matches what the server has in memory. A new server can load it.
     Fenced,
     /// The journal can't be used, for this reason.
@@ -19,7 +19,7 @@ pub enum FatalError {
 
 impl FatalError {
     /// `Ok` if the request is to be repeated. `action` completes "Can't … the topic".
-    pub fn unless_retriable(failure: &Failure, action: &str) -> Result<(), Self> {
+    pub(crate) fn unless_retriable(failure: &Failure, action: &str) -> Result<(), Self> {
         if failure.is_retriable() {
             return Ok(());
         }

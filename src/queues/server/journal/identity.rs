@@ -45,7 +45,7 @@ pub enum Reply {
 
 /// The state machine that gets a producer id and an epoch from the transaction coordinator.
 #[derive(Debug, Clone, Default)]
-pub struct Identity {
+pub(crate) struct Identity {
     /// True if this server is a member of the group.
     pub is_in_group: bool,
     coordinator: Option<BrokerId>,
@@ -58,7 +58,7 @@ pub struct Identity {
 impl Identity {
     /// Asks for a new epoch. With `current`, the coordinator refuses if another server has got one
     /// since (KIP-360).
-    pub fn request(&mut self, now: Instant, net: &mut Net, current: Option<Producer>) {
+    pub(crate) fn request(&mut self, now: Instant, net: &mut Net, current: Option<Producer>) {
         let (id, epoch) = current.map_or((-1, -1), |Producer { id, epoch }| (id.0, epoch.0));
         let body = InitProducerIdRequest::default()
             .with_transactional_id(Some(transactional_id()))
@@ -74,7 +74,7 @@ impl Identity {
 
     /// Asks whether `request` would be allowed, without an effect: it aborts the transaction of a
     /// producer that does not exist, which needs the same permission.
-    pub fn probe(&mut self, now: Instant, net: &mut Net) {
+    pub(crate) fn probe(&mut self, now: Instant, net: &mut Net) {
         let body = EndTxnRequest::default().with_transactional_id(transactional_id());
         self.send(
             now,
@@ -84,7 +84,7 @@ impl Identity {
     }
 
     /// Asks about the server with the last epoch.
-    pub fn describe(&mut self, now: Instant, net: &mut Net) {
+    pub(crate) fn describe(&mut self, now: Instant, net: &mut Net) {
         self.send(
             now,
             net,
@@ -118,7 +118,7 @@ impl Identity {
     }
 
     /// Takes a response. Returns the coordinator's reply once there is one.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -150,7 +150,7 @@ impl Identity {
     }
 
     /// Why there is no reply, if brokers have refused for unusually long.
-    pub fn pending_reason(&self, now: Instant) -> Option<String> {
+    pub(crate) fn pending_reason(&self, now: Instant) -> Option<String> {
         let (error, _) = self
             .refusal
             .filter(|(_, since)| now.since(*since) >= REFUSAL_USUAL)?;

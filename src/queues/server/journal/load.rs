@@ -24,7 +24,7 @@ const FETCH_BYTES: i32 = 4 << 20;
 
 /// The state machine that replays the journal at a start.
 #[derive(Debug, Clone)]
-pub struct Load {
+pub(crate) struct Load {
     options: Options,
     /// `delete.retention.ms`.
     tombstones_kept: Duration,
@@ -60,7 +60,7 @@ struct Pass {
 
 impl Load {
     /// A load of the records before `until`, or of all that are committed.
-    pub fn new(
+    pub(crate) fn new(
         options: Options,
         tombstones_kept: Duration,
         until: Option<i64>,
@@ -83,7 +83,7 @@ impl Load {
     /// A load beside a running server. That server writes live records again before it trims them,
     /// so a fixed end could miss them. The result is only good for checks: a slow pass may miss
     /// tombstones.
-    pub fn following(options: Options, pages: Pages) -> Self {
+    pub(crate) fn following(options: Options, pages: Pages) -> Self {
         Self {
             is_following: true,
             ..Self::new(options, Duration::MAX, Some(i64::MAX), pages)
@@ -92,7 +92,7 @@ impl Load {
 
     /// Sends the next request. At the end, returns the queues, the offset after their records, and
     /// what was skipped.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -147,7 +147,7 @@ impl Load {
     }
 
     /// Takes a response.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,

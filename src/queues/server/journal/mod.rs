@@ -52,9 +52,9 @@ use trim::Trim;
 use writer::{CommittedBatch, Writer};
 
 pub use damage::Damage;
-pub use fatal::FatalError;
-pub use predecessor::{Predecessor, PredecessorQuery};
-pub use preflight::Preflight;
+pub(crate) use fatal::FatalError;
+pub(crate) use predecessor::{Predecessor, PredecessorQuery};
+pub(crate) use preflight::Preflight;
 
 /// A storage that refuses for this long is full. One failed write is repeated after a second.
 const DISK_FULL_AFTER: Duration = Duration::from_millis(1500);
@@ -65,7 +65,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 
 /// Why the journal takes no writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Stall {
+pub(crate) enum Stall {
     /// The storage of an in-sync replica refuses them.
     DiskFull,
     /// There is no leader, or too few replicas follow it.
@@ -74,7 +74,7 @@ pub enum Stall {
 
 /// The Kafka client that loads, writes and trims the journal.
 #[derive(Debug, Clone)]
-pub struct Journal {
+pub(crate) struct Journal {
     options: Options,
     identity: Identity,
     topic: Topic,
@@ -111,7 +111,7 @@ struct OpenJournal {
 
 impl Journal {
     /// A journal for queues with these options.
-    pub fn new(now: Instant, net: &mut Net, options: Options) -> Self {
+    pub(crate) fn new(now: Instant, net: &mut Net, options: Options) -> Self {
         Self {
             options,
             identity: Identity::default(),
@@ -124,7 +124,7 @@ impl Journal {
     }
 
     /// Takes the response to a request of the journal. `queues` are those that `load` has returned.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -186,7 +186,11 @@ impl Journal {
     }
 
     /// Advances the start, which is steps 1 to 3 above. Returns the queues when they are loaded.
-    pub fn load(&mut self, now: Instant, net: &mut Net) -> Result<Option<Queues>, FatalError> {
+    pub(crate) fn load(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+    ) -> Result<Option<Queues>, FatalError> {
         self.topic.watch(now, net)?;
 
         // The producer id comes first, because the coordinator's topic waits until enough brokers
@@ -247,7 +251,7 @@ impl Journal {
     }
 
     /// Tells the queues what is committed, and whether the disk is full.
-    pub fn commit(
+    pub(crate) fn commit(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -292,7 +296,7 @@ impl Journal {
     }
 
     /// Sends the requests of step 4 that are due.
-    pub fn send(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
+    pub(crate) fn send(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
         let (Phase::Open(open), Some(writer)) = (&mut self.phase, &mut self.writer) else {
             return;
         };
@@ -319,12 +323,12 @@ impl Journal {
 
     /// Makes the next `send` write tombstones without lingering, because a client waits for all
     /// that was written so far.
-    pub fn hurry(&mut self) {
+    pub(crate) fn hurry(&mut self) {
         self.writer.iter_mut().for_each(Writer::hurry);
     }
 
     /// Why the journal takes no writes.
-    pub fn stall(&self) -> Option<Stall> {
+    pub(crate) fn stall(&self) -> Option<Stall> {
         match &self.phase {
             Phase::Open(open) => open.stall,
             _ => None,
@@ -332,7 +336,7 @@ impl Journal {
     }
 
     /// What was found wrong with the journal since the last call.
-    pub fn take_damage(&mut self) -> Vec<Damage> {
+    pub(crate) fn take_damage(&mut self) -> Vec<Damage> {
         match &mut self.phase {
             Phase::Open(open) => open.reports.take(),
             _ => Vec::new(),
@@ -340,7 +344,7 @@ impl Journal {
     }
 
     /// The next warning about the topic.
-    pub fn pop_warning(&mut self) -> Option<String> {
+    pub(crate) fn pop_warning(&mut self) -> Option<String> {
         self.topic.warnings.pop().or_else(|| match &mut self.phase {
             Phase::Open(open) => open.trim.warnings.pop(),
             _ => None,
@@ -348,25 +352,25 @@ impl Journal {
     }
 
     /// The reason why step 1 gets no producer epoch, if a broker has given one.
-    pub fn pending_reason(&self, now: Instant) -> Option<String> {
+    pub(crate) fn pending_reason(&self, now: Instant) -> Option<String> {
         self.identity
             .pending_reason(now)
             .filter(|_| !self.has_epoch())
     }
 
     /// True once step 1 has an epoch.
-    pub fn has_epoch(&self) -> bool {
+    pub(crate) fn has_epoch(&self) -> bool {
         self.writer.is_some()
     }
 
     /// Says, before step 1, whether the server is a member of the group.
-    pub fn set_in_group(&mut self, is_in_group: bool) {
+    pub(crate) fn set_in_group(&mut self, is_in_group: bool) {
         self.identity.is_in_group = is_in_group;
     }
 
     /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise such a
     /// Fetch is scheduled.
-    pub fn was_unfenced_at(&mut self, time: Instant) -> bool {
+    pub(crate) fn was_unfenced_at(&mut self, time: Instant) -> bool {
         match &mut self.phase {
             Phase::Open(open) => open.tail.was_unfenced_at(time),
             _ => false,
@@ -374,26 +378,26 @@ impl Journal {
     }
 
     /// Polls the journal for a successor, unless that was done within this time.
-    pub fn check_within(&mut self, now: Instant, time: Duration) {
+    pub(crate) fn check_within(&mut self, now: Instant, time: Duration) {
         if let Phase::Open(open) = &mut self.phase {
             open.tail.was_checked_within(now, time);
         }
     }
 
     /// True if all that `send` has taken is committed.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.written.is_empty() && self.writer.as_ref().is_none_or(Writer::is_idle)
     }
 
     /// Moves the timeouts back after the process was paused for this long.
-    pub fn postpone(&mut self, by: Duration) {
+    pub(crate) fn postpone(&mut self, by: Duration) {
         if let Some(writer) = &mut self.writer {
             writer.postpone(by);
         }
     }
 
     /// The time at which the next turn is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let own = match &self.phase {
             Phase::Fencing => self.topic.retry.deadline(now),
             Phase::Loading(load, _) => load.retry.deadline(now),

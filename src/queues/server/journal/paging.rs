@@ -17,7 +17,7 @@ const FETCH_BYTES: i32 = 1 << 20;
 
 /// Fetches the contents of messages that have left memory.
 #[derive(Debug, Clone)]
-pub struct Paging {
+pub(crate) struct Paging {
     /// The offsets that the request may give to the queues.
     wanted: std::ops::Range<i64>,
     /// True if the last offset was not in the log, so that the log's start is needed.
@@ -30,7 +30,7 @@ pub struct Paging {
 }
 
 impl Paging {
-    pub fn new(pages: Pages) -> Self {
+    pub(crate) fn new(pages: Pages) -> Self {
         Self {
             wanted: 0..0,
             is_out_of_range: false,
@@ -41,7 +41,7 @@ impl Paging {
     }
 
     /// Requests the records that the queues need. `end` is how far they know the journal.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -62,7 +62,7 @@ impl Paging {
     }
 
     /// Takes a response.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,

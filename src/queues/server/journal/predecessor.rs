@@ -13,7 +13,7 @@ use crate::retry::{RequestResult, Retry};
 
 /// The server with the last epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Predecessor {
+pub(crate) enum Predecessor {
     /// It has joined the group.
     Member,
     /// It has not joined the group.
@@ -24,7 +24,7 @@ pub enum Predecessor {
 
 /// One request for the state of the predecessor.
 #[derive(Debug, Clone, Default)]
-pub struct PredecessorQuery {
+pub(crate) struct PredecessorQuery {
     identity: Identity,
     needs_end: bool,
     listing: Retry,
@@ -33,7 +33,7 @@ pub struct PredecessorQuery {
 
 impl PredecessorQuery {
     /// Sends what is due. Returns the result once there is one.
-    pub fn advance(&mut self, now: Instant, net: &mut Net) -> Option<Predecessor> {
+    pub(crate) fn advance(&mut self, now: Instant, net: &mut Net) -> Option<Predecessor> {
         if self.found.is_some() {
             return self.found;
         }
@@ -57,7 +57,7 @@ impl PredecessorQuery {
     }
 
     /// Takes a response.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -88,7 +88,7 @@ impl PredecessorQuery {
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         earliest(
             self.identity.retry.deadline(now),
             self.listing.deadline(now),

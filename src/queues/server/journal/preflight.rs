@@ -40,7 +40,7 @@ enum Step {
 
 /// A dry run of the start, which writes no fence.
 #[derive(Debug, Clone)]
-pub struct Preflight {
+pub(crate) struct Preflight {
     definitions: Option<String>,
     refuses_guest: bool,
     step: Step,
@@ -52,7 +52,7 @@ pub struct Preflight {
 
 impl Preflight {
     /// See `Sharing` for the arguments.
-    pub fn new(
+    pub(crate) fn new(
         now: Instant,
         net: &mut Net,
         definitions: Option<String>,
@@ -73,7 +73,7 @@ impl Preflight {
     }
 
     /// Sends what is due. True when all checks have passed.
-    pub fn advance(&mut self, now: Instant, net: &mut Net) -> Result<bool, FatalError> {
+    pub(crate) fn advance(&mut self, now: Instant, net: &mut Net) -> Result<bool, FatalError> {
         self.topic.watch(now, net)?;
         if matches!(self.step, Step::TransactionalId) {
             self.identity.probe(now, net);
@@ -102,7 +102,7 @@ impl Preflight {
     }
 
     /// Takes a response.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -195,19 +195,19 @@ impl Preflight {
     }
 
     /// The next warning about the topic.
-    pub fn pop_warning(&mut self) -> Option<String> {
+    pub(crate) fn pop_warning(&mut self) -> Option<String> {
         self.topic.warnings.pop()
     }
 
     /// Why the checks do not end.
-    pub fn pending_reason(&self, now: Instant) -> Option<String> {
+    pub(crate) fn pending_reason(&self, now: Instant) -> Option<String> {
         self.identity
             .pending_reason(now)
             .filter(|_| matches!(self.step, Step::TransactionalId))
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         match &self.step {
             Step::TransactionalId => self.identity.retry.deadline(now),
             Step::Load(load) => load.retry.deadline(now),

@@ -34,7 +34,7 @@ pub struct Producer {
 }
 
 /// The value of the fence of the server that has begun as this producer.
-pub fn fence_value(Producer { id, epoch }: Producer) -> Bytes {
+pub(crate) fn fence_value(Producer { id, epoch }: Producer) -> Bytes {
     [&[0][..], &id.0.to_be_bytes(), &epoch.0.to_be_bytes()]
         .concat()
         .into()
@@ -42,7 +42,7 @@ pub fn fence_value(Producer { id, epoch }: Producer) -> Bytes {
 
 /// What a Fetch of the journal has brought.
 #[derive(Debug, Clone)]
-pub enum Page {
+pub(crate) enum Page {
     /// Records.
     Records {
         /// The records with their offsets, including fences. Other programs' records are left out.
@@ -73,7 +73,7 @@ pub enum Page {
 
 /// Fetches records, and finds the end of damage.
 #[derive(Debug, Clone)]
-pub struct Pages {
+pub(crate) struct Pages {
     /// All servers of a cluster have this id, unless it has expired or the journal was restored.
     producer: ProducerId,
     search: Option<Search>,
@@ -95,7 +95,7 @@ impl Search {
 }
 
 impl Pages {
-    pub fn new(producer: ProducerId) -> Self {
+    pub(crate) fn new(producer: ProducerId) -> Self {
         Self {
             producer,
             search: None,
@@ -103,7 +103,7 @@ impl Pages {
     }
 
     /// Asks for the records from this offset on.
-    pub fn fetch(
+    pub(crate) fn fetch(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -119,7 +119,7 @@ impl Pages {
     }
 
     /// The records from the start of `wanted` on, which `fetch` was given.
-    pub fn read(
+    pub(crate) fn read(
         &mut self,
         net: &Net,
         answer: RequestResult,

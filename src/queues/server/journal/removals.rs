@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(10);
 
 /// The writer of the tombstones that overtake refused batches.
 #[derive(Debug, Clone, Default)]
-pub struct Removals {
+pub(crate) struct Removals {
     /// The offset of the committed batch that the queues have not been told of.
     written_at: Option<i64>,
     not_before: Instant,
@@ -31,7 +31,7 @@ pub struct Removals {
 
 impl Removals {
     /// Sends the next batch if that is due.
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -71,11 +71,11 @@ impl Removals {
     }
 
     /// True if `handle_response` takes the response to this request.
-    pub fn has_sent(&self, tag: Tag) -> bool {
+    pub(crate) fn has_sent(&self, tag: Tag) -> bool {
         self.retry.has_sent(tag)
     }
 
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -90,7 +90,7 @@ impl Removals {
     }
 
     /// Tells the queues of a batch that is stored.
-    pub fn commit(&mut self, queues: &mut Queues, tail: &mut Tail) {
+    pub(crate) fn commit(&mut self, queues: &mut Queues, tail: &mut Tail) {
         if self
             .written_at
             .take_if(|offset| tail.is_own_before(*offset))
@@ -101,7 +101,7 @@ impl Removals {
     }
 
     /// When `send` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         earliest(
             self.retry.deadline(now),
             Some(self.not_before).filter(|at| *at > now),

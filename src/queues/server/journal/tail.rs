@@ -23,7 +23,7 @@ const FETCH_BYTES: i32 = 1 << 20;
 
 /// Polls the end of the journal for the records of a successor.
 #[derive(Debug, Clone)]
-pub struct Tail {
+pub(crate) struct Tail {
     /// The value of this server's fence.
     fence: Bytes,
     /// False until that fence is committed. Until then the predecessor can write, which outdates
@@ -54,7 +54,7 @@ struct Check {
 
 impl Tail {
     /// The tail of a journal that was loaded up to `end`.
-    pub fn new(fence: Bytes, has_fenced: bool, end: i64, pages: Pages) -> Self {
+    pub(crate) fn new(fence: Bytes, has_fenced: bool, end: i64, pages: Pages) -> Self {
         Self {
             fence,
             has_fenced,
@@ -70,12 +70,12 @@ impl Tail {
     }
 
     /// The offset after this server's last commit, or after what it has loaded.
-    pub fn end(&self) -> i64 {
+    pub(crate) fn end(&self) -> i64 {
         self.end
     }
 
     /// Takes a committed batch. False if the records before it must be read first.
-    pub fn follows(
+    pub(crate) fn follows(
         &mut self,
         now: Instant,
         base_offset: i64,
@@ -98,13 +98,13 @@ impl Tail {
     }
 
     /// True if no successor has begun before this offset. Otherwise that is checked.
-    pub fn is_own_before(&mut self, offset: i64) -> bool {
+    pub(crate) fn is_own_before(&mut self, offset: i64) -> bool {
         self.is_wanted |= offset > self.checked_to;
         offset <= self.checked_to
     }
 
     /// True if the journal was this server's within this time. Otherwise it is checked.
-    pub fn was_checked_within(&mut self, now: Instant, time: Duration) -> bool {
+    pub(crate) fn was_checked_within(&mut self, now: Instant, time: Duration) -> bool {
         let was_checked = self.checked_at.is_some_and(|at| now.since(at) < time);
         self.is_wanted |= !was_checked;
         was_checked
@@ -112,14 +112,14 @@ impl Tail {
 
     /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise that is
     /// checked.
-    pub fn was_unfenced_at(&mut self, time: Instant) -> bool {
+    pub(crate) fn was_unfenced_at(&mut self, time: Instant) -> bool {
         let was_unfenced = self.proven_at >= Some(time);
         self.is_wanted |= !was_unfenced;
         was_unfenced
     }
 
     /// Sends a check if one is due.
-    pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
+    pub(crate) fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
         self.was_checked_within(now, CHECK_INTERVAL);
         if std::mem::take(&mut self.is_wanted) && self.retry.is_free(now) {
             self.in_flight = Check {
@@ -134,12 +134,12 @@ impl Tail {
     }
 
     /// True if this is the request in flight, whose response `handle_response` takes.
-    pub fn ends(&mut self, tag: Tag) -> bool {
+    pub(crate) fn ends(&mut self, tag: Tag) -> bool {
         self.retry.ends(tag)
     }
 
     /// Takes a response.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -193,7 +193,7 @@ impl Tail {
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let check = self
             .checked_at
             .map(|at| at + CHECK_INTERVAL)

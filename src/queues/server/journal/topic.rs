@@ -24,7 +24,7 @@ const TOPIC: i8 = 2;
 
 /// Finds, creates and watches the topic `__queues`.
 #[derive(Debug, Clone)]
-pub struct Topic {
+pub(crate) struct Topic {
     name: TopicName,
     id: Option<Uuid>,
     creation: Creation,
@@ -44,7 +44,7 @@ pub struct Topic {
 
 impl Topic {
     /// Begins to look for the topic.
-    pub fn new(now: Instant, net: &mut Net) -> Self {
+    pub(crate) fn new(now: Instant, net: &mut Net) -> Self {
         let name = TopicName::from(JOURNAL_TOPIC);
         net.want_topic(now, &name);
         Self {
@@ -61,7 +61,7 @@ impl Topic {
     }
 
     /// Looks at new metadata.
-    pub fn watch(&mut self, now: Instant, net: &mut Net) -> Result<(), FatalError> {
+    pub(crate) fn watch(&mut self, now: Instant, net: &mut Net) -> Result<(), FatalError> {
         if std::mem::replace(&mut self.metadata_version, net.metadata_version())
             == self.metadata_version
         {
@@ -86,7 +86,7 @@ impl Topic {
 
     /// The partition, and how long compaction keeps its tombstones. Until both are known, sends
     /// what is due.
-    pub fn open(&mut self, now: Instant, net: &mut Net) -> Option<(Partition, Duration)> {
+    pub(crate) fn open(&mut self, now: Instant, net: &mut Net) -> Option<(Partition, Duration)> {
         if let (Some(topic_id), Some(kept)) = (self.id, self.tombstones_kept) {
             return Some((
                 Partition {
@@ -120,7 +120,7 @@ impl Topic {
     }
 
     /// Takes a response.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,

@@ -18,11 +18,11 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const REFUSED_INTERVAL: Duration = Duration::from_secs(60);
 /// DeleteRecords has no topic id, so it could hit a new topic with the same name. It is only sent
 /// within this time after a request with the topic id has succeeded.
-pub const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
+pub(crate) const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
 
 /// Sends the DeleteRecords requests that move the journal's start.
 #[derive(Debug, Clone, Default)]
-pub struct Trim {
+pub(crate) struct Trim {
     /// The records before this offset are deleted.
     done: i64,
     /// When to look at the queues again; `None` until they change.
@@ -35,12 +35,12 @@ pub struct Trim {
 
 impl Trim {
     /// Schedules a trim, because the queues may need fewer records now.
-    pub fn schedule(&mut self, now: Instant) {
+    pub(crate) fn schedule(&mut self, now: Instant) {
         self.due_at.get_or_insert(now + INTERVAL);
     }
 
     /// Trims if that is due.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -66,7 +66,7 @@ impl Trim {
     }
 
     /// Takes a response. No failure ends the server: compaction frees space too.
-    pub fn handle_response(&mut self, now: Instant, tag: Tag, answer: RequestResult) {
+    pub(crate) fn handle_response(&mut self, now: Instant, tag: Tag, answer: RequestResult) {
         let Some((_, offset)) = self.in_flight.take_if(|(sent, _)| *sent == tag) else {
             return;
         };
@@ -89,7 +89,7 @@ impl Trim {
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         self.due_at.filter(|at| *at > now)
     }
 }

@@ -44,7 +44,7 @@ const REDATINGS_MAX: u8 = 5;
 
 /// A batch that is committed.
 #[derive(Debug, Clone)]
-pub struct CommittedBatch {
+pub(crate) struct CommittedBatch {
     /// The offset of its first record; `None` only under a mutation.
     pub base_offset: Option<i64>,
     /// The number of its records.
@@ -64,7 +64,7 @@ struct Batch {
 
 /// The idempotent producer that writes the journal.
 #[derive(Debug, Clone)]
-pub struct Writer {
+pub(crate) struct Writer {
     producer: Producer,
     next_sequence: i32,
     /// The batch that still takes records.
@@ -111,7 +111,7 @@ impl OpenBatch {
 
 impl Writer {
     /// A writer with nothing to write.
-    pub fn new(now: Instant, producer: Producer) -> Self {
+    pub(crate) fn new(now: Instant, producer: Producer) -> Self {
         Self {
             producer,
             next_sequence: 0,
@@ -132,7 +132,7 @@ impl Writer {
     }
 
     /// Adds a batch with only a fence.
-    pub fn fence(&mut self, now: Instant, date: Instant, value: &[u8]) {
+    pub(crate) fn fence(&mut self, now: Instant, date: Instant, value: &[u8]) {
         self.open
             .builder
             .push(date.as_timestamp(), Some(FENCE_KEY), Some(value), &[]);
@@ -140,13 +140,13 @@ impl Writer {
     }
 
     /// Lets the records that the queues currently have be sent without lingering.
-    pub fn hurry(&mut self) {
+    pub(crate) fn hurry(&mut self) {
         self.is_hurried = true;
     }
 
     /// Takes the records of the queues while there is room. The rest stay there, and grow into
     /// larger batches.
-    pub fn fill(&mut self, now: Instant, queues: &mut Queues) {
+    pub(crate) fn fill(&mut self, now: Instant, queues: &mut Queues) {
         while self.batches.len() < self.window(now)
             && self
                 .batches
@@ -224,7 +224,7 @@ impl Writer {
     }
 
     /// Sends the batches that are due.
-    pub fn send(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
+    pub(crate) fn send(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
         if self.batches.is_empty() || self.needs_epoch {
             return;
         }
@@ -275,7 +275,7 @@ impl Writer {
     }
 
     /// Takes the response to a Produce.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -355,7 +355,7 @@ impl Writer {
     }
 
     /// The oldest batch, if it is committed.
-    pub fn pop_written(&mut self, now: Instant) -> Option<CommittedBatch> {
+    pub(crate) fn pop_written(&mut self, now: Instant) -> Option<CommittedBatch> {
         let batch = self.batches.pop_front_if(|batch| batch.is_committed)?;
         self.pipelines_until = now + PIPELINE_IDLE_MAX;
         self.backoff = Backoff::default();
@@ -365,17 +365,17 @@ impl Writer {
         Some(batch.written)
     }
 
-    pub fn producer(&self) -> Producer {
+    pub(crate) fn producer(&self) -> Producer {
         self.producer
     }
 
     /// The producer, if it must be replaced through `renew`.
-    pub fn refused_producer(&self) -> Option<Producer> {
+    pub(crate) fn refused_producer(&self) -> Option<Producer> {
         self.needs_epoch.then_some(self.producer)
     }
 
     /// Takes a new producer epoch, and numbers the batches again from 0.
-    pub fn renew(&mut self, producer: Producer) {
+    pub(crate) fn renew(&mut self, producer: Producer) {
         self.producer = producer;
         self.next_sequence = 0;
         self.needs_epoch = false;
@@ -393,12 +393,12 @@ impl Writer {
     }
 
     /// True if all that was taken is committed.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.batches.is_empty() && self.open.builder.is_empty()
     }
 
     /// For how long the oldest batch has waited.
-    pub fn waited(&self, now: Instant) -> Duration {
+    pub(crate) fn waited(&self, now: Instant) -> Duration {
         if self.batches.is_empty() {
             Duration::ZERO
         } else {
@@ -407,18 +407,18 @@ impl Writer {
     }
 
     /// The error with which brokers refuse the oldest batch, and for how long they have done so.
-    pub fn refusal(&self, now: Instant) -> Option<(ErrorCode, Duration)> {
+    pub(crate) fn refusal(&self, now: Instant) -> Option<(ErrorCode, Duration)> {
         self.refusal.map(|(error, since)| (error, now.since(since)))
     }
 
     /// Moves the timeouts back, because a pause of this process is no failure of the brokers.
-    pub fn postpone(&mut self, by: Duration) {
+    pub(crate) fn postpone(&mut self, by: Duration) {
         self.waiting_since = self.waiting_since + by;
         self.refusal = self.refusal.map(|(error, since)| (error, since + by));
     }
 
     /// When `fill` or `send` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let check = self.leader_check_at.max(self.waiting_since + LEADER_CHECK);
         let waits = (!self.batches.is_empty()).then_some([self.retry_at, check]);
         waits

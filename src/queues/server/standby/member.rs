@@ -31,7 +31,7 @@ use crate::partition::Failure;
 use crate::retry::{RequestResult, Retry};
 
 /// The group's id, its protocol type, and the members' client id.
-pub const GROUP: &str = "tabmq-queues";
+pub(crate) const GROUP: &str = "tabmq-queues";
 const PROTOCOL: &str = "standby";
 /// A standby learns with its next heartbeat that the active server has left.
 const HEARTBEAT_INTERVAL_MAX: Duration = Duration::from_millis(500);
@@ -66,7 +66,7 @@ struct Heartbeat {
 
 /// This server's membership in the group of all servers that share the journal.
 #[derive(Debug, Clone)]
-pub struct Member {
+pub(crate) struct Member {
     /// The status that the member reports in JoinGroup. A change makes it join again.
     pub status: Status,
     /// While true, the member sends no heartbeats or joins, so the coordinator removes it.
@@ -99,7 +99,7 @@ pub struct Member {
 
 impl Member {
     /// Creates a member that looks for the coordinator, but does not join yet.
-    pub fn new(now: Instant, bootstrap: Vec<Address>, session_timeout: Duration) -> Self {
+    pub(crate) fn new(now: Instant, bootstrap: Vec<Address>, session_timeout: Duration) -> Self {
         let mut net = Net::new(
             GROUP.to_owned(),
             bootstrap,
@@ -136,14 +136,14 @@ impl Member {
     }
 
     /// Begins to join.
-    pub fn join(&mut self) {
+    pub(crate) fn join(&mut self) {
         if self.phase == Phase::Out {
             self.phase = Phase::Unjoined;
         }
     }
 
     /// Begins to leave.
-    pub fn leave(&mut self) {
+    pub(crate) fn leave(&mut self) {
         self.phase = if self.id.is_empty() {
             Phase::Out
         } else {
@@ -152,17 +152,17 @@ impl Member {
     }
 
     /// True before `join`, and when it has left.
-    pub fn is_out(&self) -> bool {
+    pub(crate) fn is_out(&self) -> bool {
         self.phase == Phase::Out
     }
 
     /// True if the coordinator counts it as a member, even if its first rebalance has not ended.
-    pub fn is_known(&self) -> bool {
+    pub(crate) fn is_known(&self) -> bool {
         self.is_known
     }
 
     /// The generation and its role, unless a rebalance is under way or due.
-    pub fn role(&self) -> Option<(i32, &Role)> {
+    pub(crate) fn role(&self) -> Option<(i32, &Role)> {
         match &self.phase {
             Phase::Stable(role) if self.joined_as == self.status => Some((self.generation, role)),
             _ => None,
@@ -170,39 +170,39 @@ impl Member {
     }
 
     /// True if the generation was still current at this time.
-    pub fn was_confirmed_at(&self, time: Instant) -> bool {
+    pub(crate) fn was_confirmed_at(&self, time: Instant) -> bool {
         self.confirmed_at >= Some(time)
     }
 
     /// Sends the next heartbeat at once.
-    pub fn confirm(&mut self, now: Instant) {
+    pub(crate) fn confirm(&mut self, now: Instant) {
         self.heartbeat_at = now;
     }
 
     /// Since when the coordinator has been answering, without a gap long enough for it to have
     /// removed a working member.
-    pub fn in_contact_since(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn in_contact_since(&self, now: Instant) -> Option<Instant> {
         let (since, last) = self.contact?;
         (now.since(last) <= self.session_timeout / 2).then_some(since)
     }
 
     /// The session timeout that the member currently requests.
-    pub fn session_timeout(&self) -> Duration {
+    pub(crate) fn session_timeout(&self) -> Duration {
         self.session_timeout
     }
 
     /// The last retriable failure.
-    pub fn failure(&self) -> Option<&Failure> {
+    pub(crate) fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
 
     /// Takes the last failure that is not retriable, if there is a new one.
-    pub fn take_refusal(&mut self) -> Option<Failure> {
+    pub(crate) fn take_refusal(&mut self) -> Option<Failure> {
         self.refusal.take()
     }
 
     /// An input for a connection of `Owner::Group`.
-    pub fn take(&mut self, now: Instant, input: ClientInput<Infallible>) {
+    pub(crate) fn take(&mut self, now: Instant, input: ClientInput<Infallible>) {
         if let ClientInput::Closed(conn) = &input {
             self.connections.remove(conn);
         }
@@ -210,7 +210,7 @@ impl Member {
     }
 
     /// Takes the brokers' responses, and sends what is due.
-    pub fn advance(&mut self, now: Instant, brokers: &mut Brokers) {
+    pub(crate) fn advance(&mut self, now: Instant, brokers: &mut Brokers) {
         self.net.tick(now);
         loop {
             while let Some((tag, answer)) = self.net.pop_result(now) {
@@ -520,7 +520,7 @@ impl Member {
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let is_heartbeat_scheduled = self.heartbeat.is_none()
             && self.coordinator.is_some()
             && !(self.id.is_empty() || self.is_suspended)

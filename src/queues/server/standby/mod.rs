@@ -70,7 +70,7 @@ struct Candidacy {
 
 /// The state machine that decides when this server becomes the active one.
 #[derive(Debug, Clone)]
-pub struct Failover {
+pub(crate) struct Failover {
     is_standby: bool,
     wanted_timeout: Duration,
     member: Member,
@@ -96,7 +96,7 @@ pub struct Failover {
 
 impl Failover {
     /// `net` is that of the journal.
-    pub fn new(now: Instant, net: &mut Net, options: &Options, sharing: Sharing) -> Self {
+    pub(crate) fn new(now: Instant, net: &mut Net, options: &Options, sharing: Sharing) -> Self {
         let Sharing {
             is_standby,
             session_timeout,
@@ -128,39 +128,39 @@ impl Failover {
 
     /// True once the journal may be fenced. Until then `handle_response` takes the responses on the
     /// journal's connections.
-    pub fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         matches!(self.stage, Stage::Active)
     }
 
     /// True until the host has called `admit` or `decline`.
-    pub fn awaits_admission(&self) -> bool {
+    pub(crate) fn awaits_admission(&self) -> bool {
         matches!(self.stage, Stage::Asking)
     }
 
     /// True while a standby must not take clients.
-    pub fn refuses_clients(&self) -> bool {
+    pub(crate) fn refuses_clients(&self) -> bool {
         self.is_standby && !self.is_active()
     }
 
     /// Why a standby waits, once it knows.
-    pub fn reason(&self) -> Option<&str> {
+    pub(crate) fn reason(&self) -> Option<&str> {
         self.reason.as_deref()
     }
 
     /// True if a standby could have taken over while the process was paused for this long.
-    pub fn is_long_pause(&self, pause: Duration) -> bool {
+    pub(crate) fn is_long_pause(&self, pause: Duration) -> bool {
         pause >= self.member.session_timeout() / 4
     }
 
     /// True if another server may be taking the journal.
-    pub fn is_contested(&self) -> bool {
+    pub(crate) fn is_contested(&self) -> bool {
         self.was_member
             && !self.is_refused
             && !matches!(self.member.role(), Some((_, Role::Unchanged)))
     }
 
     /// The reason why the start is held up, if a broker has given one.
-    pub fn pending_reason(&self, now: Instant) -> Option<String> {
+    pub(crate) fn pending_reason(&self, now: Instant) -> Option<String> {
         match &self.stage {
             Stage::Checking(preflight) => preflight.pending_reason(now),
             Stage::Waiting(_) if now.since(self.began_at) >= GROUP_WAIT => self
@@ -171,12 +171,12 @@ impl Failover {
         }
     }
 
-    pub fn pop_warning(&mut self) -> Option<String> {
+    pub(crate) fn pop_warning(&mut self) -> Option<String> {
         self.warnings.pop_front()
     }
 
     /// The host is ready for clients, who find it at `label`.
-    pub fn admit(&mut self, now: Instant, label: String) {
+    pub(crate) fn admit(&mut self, now: Instant, label: String) {
         if self.awaits_admission() {
             self.member.status.is_active = true;
             self.member.status.label = label;
@@ -189,7 +189,7 @@ impl Failover {
 
     /// The host of a standby can't take clients now. Another standby becomes next, or this one asks
     /// again.
-    pub fn decline(&mut self, now: Instant, reason: String) {
+    pub(crate) fn decline(&mut self, now: Instant, reason: String) {
         if self.awaits_admission() && self.is_standby {
             self.member.status.is_active = false;
             self.member.status.declines = self.member.status.declines.saturating_add(1);
@@ -199,17 +199,17 @@ impl Failover {
         }
     }
 
-    pub fn set_suspended(&mut self, is_suspended: bool) {
+    pub(crate) fn set_suspended(&mut self, is_suspended: bool) {
         self.member.is_suspended = is_suspended;
     }
 
     /// An input for a connection of `Owner::Group`.
-    pub fn take(&mut self, now: Instant, input: ClientInput<Infallible>) {
+    pub(crate) fn take(&mut self, now: Instant, input: ClientInput<Infallible>) {
         self.member.take(now, input);
     }
 
     /// Takes a response on the journal's connections.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -232,7 +232,7 @@ impl Failover {
     }
 
     /// Does what is due.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -459,12 +459,12 @@ impl Failover {
     }
 
     /// Leaves the group, so that a standby need not wait for the session timeout.
-    pub fn begin_leaving(&mut self) {
+    pub(crate) fn begin_leaving(&mut self) {
         self.member.leave();
     }
 
     /// Goes on leaving. Returns when that is due again, or `None` when it has left.
-    pub fn leave(
+    pub(crate) fn leave(
         &mut self,
         now: Instant,
         brokers: &mut Brokers,
@@ -478,7 +478,7 @@ impl Failover {
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let own = match &self.stage {
             Stage::Checking(preflight) => preflight.deadline(now),
             Stage::Waiting(Some((_, candidacy))) => match &candidacy.query {

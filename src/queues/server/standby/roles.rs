@@ -17,7 +17,7 @@ const LABEL_BYTES_MAX: usize = 400;
 
 /// What a server says about itself.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Status {
+pub(crate) struct Status {
     /// True if it has the journal, or is about to take it.
     pub is_active: bool,
     /// How often it was next and could not take over.
@@ -28,7 +28,7 @@ pub struct Status {
 
 /// What a rebalance tells a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Role {
+pub(crate) enum Role {
     /// Another member is active, and has this label.
     Follower(String),
     /// No member is active, and this one may take over.
@@ -39,7 +39,7 @@ pub enum Role {
 
 impl Status {
     /// `in_contact`: for how long the coordinator has answered without interruption.
-    pub fn encode(&self, in_contact: Duration) -> Bytes {
+    pub(crate) fn encode(&self, in_contact: Duration) -> Bytes {
         let head = [0, if self.is_active { ACTIVE } else { 0 }];
         let in_contact = u32::try_from(in_contact.as_millis()).unwrap_or(u32::MAX);
         [
@@ -68,7 +68,7 @@ impl Status {
 }
 
 impl Role {
-    pub fn decode(bytes: &[u8]) -> Self {
+    pub(crate) fn decode(bytes: &[u8]) -> Self {
         match bytes {
             [_, flags, rest @ ..] if flags & ACTIVE != 0 => Self::Follower(label(rest)),
             [_, flags, ..] if flags & NEXT != 0 => Self::Next,
@@ -83,7 +83,7 @@ fn label(bytes: &[u8]) -> String {
 
 /// The assignment of each member, from the metadata of all. An active member is never asked to give
 /// way.
-pub fn assign(members: &[&[u8]]) -> Vec<Bytes> {
+pub(crate) fn assign(members: &[&[u8]]) -> Vec<Bytes> {
     let statuses = members
         .iter()
         .enumerate()

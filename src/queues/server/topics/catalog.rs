@@ -47,7 +47,7 @@ struct Count {
 /// Polls the list of topics and their sizes. A round is one Metadata, and then two ListOffsets for
 /// each leader.
 #[derive(Debug, Clone, Default)]
-pub struct Catalog {
+pub(crate) struct Catalog {
     /// The record counts that the queues were last given.
     topics: SortedMap<Name, u64>,
     /// The number of the last round that has begun.
@@ -67,7 +67,7 @@ pub struct Catalog {
 
 impl Catalog {
     /// Calls `Queues::topic_done` after the next round.
-    pub fn finish_after_round(&mut self, now: Instant, id: u64, has_created: bool) {
+    pub(crate) fn finish_after_round(&mut self, now: Instant, id: u64, has_created: bool) {
         self.waiters.push_back(Waiter {
             id,
             has_created,
@@ -77,7 +77,7 @@ impl Catalog {
     }
 
     /// Ends a round that is complete, and begins one that is due.
-    pub fn advance(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
+    pub(crate) fn advance(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
         let counts = self.counts.take_if(|_| self.lookups.is_empty());
         let completed_round = counts.map_or(0, |counts| self.publish(counts, queues));
         while let Some(waiter) = self
@@ -138,12 +138,12 @@ impl Catalog {
     }
 
     /// True if `handle_response` takes the response to this request.
-    pub fn has_sent(&self, tag: Tag) -> bool {
+    pub(crate) fn has_sent(&self, tag: Tag) -> bool {
         self.metadata.has_sent(tag) || self.lookups.contains_key(&tag)
     }
 
     /// Takes a response.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -250,7 +250,7 @@ impl Catalog {
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let round = earliest(
             Some(self.due_at).filter(|at| *at > now),
             self.metadata.deadline(now),

@@ -29,7 +29,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A change of a topic.
 #[derive(Debug, Clone)]
-pub enum Change {
+pub(crate) enum Change {
     /// Create it unless it exists.
     Create(Creation),
     /// Delete it if it exists.
@@ -58,7 +58,7 @@ struct Topic {
 
 /// The pending creations, deletions and appends of all topics.
 #[derive(Clone)]
-pub struct Changes {
+pub(crate) struct Changes {
     topics: SortedMap<Name, Topic>,
     /// The topics whose `waiting` has a creation or a deletion.
     busy: SortedSet<Name>,
@@ -82,7 +82,7 @@ impl std::fmt::Debug for Changes {
 
 impl Changes {
     /// No changes. The producer connects with the first append.
-    pub fn new(client: ClientOptions, seed: u64) -> Self {
+    pub(crate) fn new(client: ClientOptions, seed: u64) -> Self {
         let options = ProducerOptions {
             client,
             idempotent: true,
@@ -95,7 +95,7 @@ impl Changes {
             create_topics: false,
         };
         let (topics, busy, requests, appends, warnings) = Default::default();
-        let producer = Producer::uncompressed(options, seed, tabmq_protocol::Wire::ALL);
+        let producer = Producer::uncompressed(options, seed);
         Self {
             topics,
             busy,
@@ -108,7 +108,7 @@ impl Changes {
     }
 
     /// Adds a change.
-    pub fn push(&mut self, now: Instant, id: u64, name: Name, change: Change) {
+    pub(crate) fn push(&mut self, now: Instant, id: u64, name: Name, change: Change) {
         let topic = self.topics.entry(name.clone()).or_default();
         match change {
             Change::Append(message)
@@ -134,27 +134,32 @@ impl Changes {
     }
 
     /// True while this topic is about to be created or deleted.
-    pub fn is_busy(&self, topic: &str) -> bool {
+    pub(crate) fn is_busy(&self, topic: &str) -> bool {
         self.busy.contains(topic)
     }
 
     /// The number of appends that may take effect.
-    pub fn appends(&self) -> usize {
+    pub(crate) fn appends(&self) -> usize {
         self.appends.len()
     }
 
-    pub fn set_skew(&mut self, skew: Skew) {
+    pub(crate) fn set_skew(&mut self, skew: Skew) {
         self.producer.set_skew(skew);
     }
 
     /// Passes an input to the producer.
-    pub fn take(&mut self, now: Instant, input: ClientInput<ProducerCall>) {
+    pub(crate) fn take(&mut self, now: Instant, input: ClientInput<ProducerCall>) {
         self.producer.take(now, input);
         self.producer_at = Some(now);
     }
 
     /// Gives the producer a turn if it needs one. `send` gets its operations on connections.
-    pub fn produce(&mut self, now: Instant, queues: &mut Queues, mut send: impl FnMut(NetOutput)) {
+    pub(crate) fn produce(
+        &mut self,
+        now: Instant,
+        queues: &mut Queues,
+        mut send: impl FnMut(NetOutput),
+    ) {
         if self.producer_at.is_none_or(|at| at > now) {
             return;
         }
@@ -242,7 +247,7 @@ impl Changes {
     }
 
     /// Sends the requests of creations and deletions that are due.
-    pub fn advance(&mut self, now: Instant, net: &mut Net) {
+    pub(crate) fn advance(&mut self, now: Instant, net: &mut Net) {
         for name in &self.busy {
             let topic = self
                 .topics
@@ -271,7 +276,7 @@ impl Changes {
     }
 
     /// Takes the response to a request of `advance`. A change is done when the catalog shows it.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -323,7 +328,7 @@ impl Changes {
     }
 
     /// When `produce` or `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let retries = self
             .busy
             .iter()

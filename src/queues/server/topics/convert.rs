@@ -45,7 +45,7 @@ fn strings(properties: &mut Properties) -> [(&'static str, &mut Option<Bytes>); 
 }
 
 /// The record of a message.
-pub fn to_record(message: &Message) -> ProducerRecord {
+pub(crate) fn to_record(message: &Message) -> ProducerRecord {
     let mut properties = message.properties.clone();
     let mut headers = Vec::<RecordHeader>::new();
     let mut types = Vec::new();
@@ -83,7 +83,7 @@ pub fn to_record(message: &Message) -> ProducerRecord {
 }
 
 /// The message of any record. It shares no memory with the fetch, which it may outlive.
-pub fn to_message(record: Record) -> Message {
+pub(crate) fn to_message(record: Record) -> Message {
     let Record {
         timestamp,
         key,

@@ -30,7 +30,7 @@ use settings::stream_settings;
 
 /// The Kafka client that backs streams and `x-kafka-topic`.
 #[derive(Debug, Clone)]
-pub struct Topics {
+pub(crate) struct Topics {
     net: Net,
     catalog: Catalog,
     changes: Changes,
@@ -39,7 +39,7 @@ pub struct Topics {
 
 impl Topics {
     /// Creates the client, which connects in its first `advance`.
-    pub fn new(client: ClientOptions, seed: u64) -> Self {
+    pub(crate) fn new(client: ClientOptions, seed: u64) -> Self {
         let mut net = Net::new(
             client.client_id.clone(),
             client.bootstrap.clone(),
@@ -55,12 +55,12 @@ impl Topics {
     }
 
     /// An input for a connection of `Owner::Topics`.
-    pub fn take(&mut self, now: Instant, input: ClientInput<Infallible>) {
+    pub(crate) fn take(&mut self, now: Instant, input: ClientInput<Infallible>) {
         self.net.take(now, input);
     }
 
     /// An input for a connection of `Owner::Producer`.
-    pub fn take_for_producer(
+    pub(crate) fn take_for_producer(
         &mut self,
         now: Instant,
         input: ClientInput<tabmq_client::ProducerCall>,
@@ -69,12 +69,12 @@ impl Topics {
     }
 
     /// Sets the clock skew for the timestamps of the streams' records.
-    pub fn set_skew(&mut self, skew: Skew) {
+    pub(crate) fn set_skew(&mut self, skew: Skew) {
         self.changes.set_skew(skew);
     }
 
     /// Takes the requests of the queues. True if there were any.
-    pub fn serve(&mut self, now: Instant, queues: &mut Queues) -> bool {
+    pub(crate) fn serve(&mut self, now: Instant, queues: &mut Queues) -> bool {
         let mut has_served = false;
         while let Some(request) = queues.pop_topic_request() {
             has_served = true;
@@ -119,7 +119,7 @@ impl Topics {
     }
 
     /// Takes the brokers' responses, and sends what is due.
-    pub fn advance(&mut self, now: Instant, queues: &mut Queues, brokers: &mut Brokers) {
+    pub(crate) fn advance(&mut self, now: Instant, queues: &mut Queues, brokers: &mut Brokers) {
         let Self {
             net,
             catalog,
@@ -153,12 +153,12 @@ impl Topics {
     }
 
     /// Lets the readers drop what they have fetched below these offsets.
-    pub fn skip_to(&mut self, now: Instant, starts: &[LogStart]) {
+    pub(crate) fn skip_to(&mut self, now: Instant, starts: &[LogStart]) {
         self.readers.skip_to(now, starts);
     }
 
     /// The next warning about a topic.
-    pub fn pop_warning(&mut self) -> Option<String> {
+    pub(crate) fn pop_warning(&mut self) -> Option<String> {
         self.changes
             .warnings
             .pop()
@@ -166,17 +166,17 @@ impl Topics {
     }
 
     /// How far each reader is.
-    pub fn progress(&self) -> Vec<ReaderProgress<'_>> {
+    pub(crate) fn progress(&self) -> Vec<ReaderProgress<'_>> {
         self.readers.progress()
     }
 
     /// True if no append is under way.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.changes.appends() == 0
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let parts = [
             self.catalog.deadline(now),
             self.changes.deadline(now),

@@ -23,7 +23,7 @@ const SHORT_LOG_WAIT: Duration = Duration::from_secs(30);
 
 /// Where a reader is in a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Position {
+pub(crate) enum Position {
     /// The offset must be looked up.
     Sought(StreamOffset),
     /// The offset to fetch next.
@@ -32,7 +32,7 @@ pub enum Position {
 
 /// How far a cursor must read for a drain: a request to report when all current records are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Goal {
+pub(crate) enum Goal {
     /// The cursor has read far enough, or the rest can't be read.
     Reached,
     /// The request in flight is older than the drain, so its answer may lack records.
@@ -45,7 +45,7 @@ pub enum Goal {
 
 /// A reader's state in one partition.
 #[derive(Debug, Clone)]
-pub struct Cursor {
+pub(crate) struct Cursor {
     /// Where the next fetch begins.
     pub position: Position,
     /// True if the last fetch has reached the end of the log.
@@ -85,12 +85,12 @@ impl Cursor {
     }
 
     /// True if it needs a request, and may send one.
-    pub fn is_free(&self, now: Instant) -> bool {
+    pub(crate) fn is_free(&self, now: Instant) -> bool {
         !self.is_in_flight && self.batches.is_empty() && self.not_before <= now
     }
 
     /// Handles OFFSET_OUT_OF_RANGE: the log's start offset must be looked up.
-    pub fn found_out_of_range(&mut self, now: Instant) {
+    pub(crate) fn found_out_of_range(&mut self, now: Instant) {
         if let Position::At(at) = self.position {
             self.out_of_range.get_or_insert((at, now));
         }
@@ -98,7 +98,7 @@ impl Cursor {
     }
 
     /// Takes the offset that ListOffsets has returned for the timestamp from `timestamp_of`.
-    pub fn located(&mut self, now: Instant, listed_offset: i64) {
+    pub(crate) fn located(&mut self, now: Instant, listed_offset: i64) {
         let Position::Sought(start) = self.position else {
             return;
         };
@@ -127,7 +127,7 @@ impl Cursor {
 }
 
 /// The timestamp to send in ListOffsets to find this start.
-pub fn timestamp_of(start: StreamOffset) -> i64 {
+pub(crate) fn timestamp_of(start: StreamOffset) -> i64 {
     match start {
         StreamOffset::First => EARLIEST,
         StreamOffset::Time(at) => at.as_timestamp().max(0),
@@ -137,7 +137,7 @@ pub fn timestamp_of(start: StreamOffset) -> i64 {
 
 /// Reads all partitions of one topic, for a stream's consumer or a queue.
 #[derive(Debug, Clone)]
-pub struct Reader {
+pub(crate) struct Reader {
     /// The topic's name.
     pub topic: TopicName,
     /// The id of the topic that `cursors` belong to; `None` until there is one.
@@ -162,7 +162,7 @@ pub struct Reader {
 /// How far a reader has got. `www/sdk/waits/progress.d.ts` describes the fields.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct ReaderProgress<'a> {
+pub(crate) struct ReaderProgress<'a> {
     id: u64,
     topic: &'a str,
     topic_id: Option<String>,
@@ -180,7 +180,7 @@ struct NextOffset {
 impl Reader {
     /// A reader of all partitions. It begins at `from` in those for which the queues have no
     /// position.
-    pub fn new(topic: TopicName, from: StreamOffset, opens_until: Instant) -> Self {
+    pub(crate) fn new(topic: TopicName, from: StreamOffset, opens_until: Instant) -> Self {
         let (cursors, ready, decoded) = Default::default();
         Self {
             topic,
@@ -198,7 +198,7 @@ impl Reader {
 
     /// Follows the topic's metadata. A partition or a topic that appears later is read from its
     /// start.
-    pub fn follow(&mut self, meta: &TopicMeta, id: ReaderId, queues: &mut Queues) {
+    pub(crate) fn follow(&mut self, meta: &TopicMeta, id: ReaderId, queues: &mut Queues) {
         if meta.error.is_none() && self.deleted_id != Some(meta.id) {
             if self.topic_id != Some(meta.id) {
                 self.deleted_id = self.topic_id.replace(meta.id);
@@ -222,7 +222,7 @@ impl Reader {
     }
 
     /// Takes what was fetched of a partition.
-    pub fn fetched(&mut self, index: i32, fetched: &Fetched) {
+    pub(crate) fn fetched(&mut self, index: i32, fetched: &Fetched) {
         let Some(cursor) = self.cursors.get_mut(&index) else {
             return;
         };
@@ -257,7 +257,7 @@ impl Reader {
     }
 
     /// Drops a partition's records below `offset`, also those that it has fetched or is fetching.
-    pub fn skip_to(&mut self, index: i32, offset: i64) {
+    pub(crate) fn skip_to(&mut self, index: i32, offset: i64) {
         if self.decoded.0 == index {
             self.decoded.1.retain(|record| record.offset.0 >= offset);
         }
@@ -278,7 +278,7 @@ impl Reader {
 
     /// Lets the reader give the queues this many more records. 0 starts a drain: the queues are
     /// told when they have all records that exist now.
-    pub fn add_credit(&mut self, records: u32) {
+    pub(crate) fn add_credit(&mut self, records: u32) {
         self.credit += u64::from(records);
         if records == 0 {
             self.drains += 1;
@@ -296,7 +296,7 @@ impl Reader {
     }
 
     /// Reports how far the reader has got.
-    pub fn progress(&self, id: ReaderId) -> ReaderProgress<'_> {
+    pub(crate) fn progress(&self, id: ReaderId) -> ReaderProgress<'_> {
         let positions = self
             .cursors
             .iter()
@@ -317,7 +317,7 @@ impl Reader {
     }
 
     /// Answers the drains once all records are given to the queues, or if the topic can't be read.
-    pub fn end_drains(&mut self, id: ReaderId, is_unreadable: bool, queues: &mut Queues) {
+    pub(crate) fn end_drains(&mut self, id: ReaderId, is_unreadable: bool, queues: &mut Queues) {
         let is_read =
             || self.topic_id.is_some() && self.cursors.values().all(|it| it.goal == Goal::Reached);
         if self.drains > 0
@@ -331,7 +331,7 @@ impl Reader {
 
     /// Gives the queues the records that they have credit for. True if a cursor has used up its
     /// batches, and may fetch again.
-    pub fn give(&mut self, now: Instant, id: ReaderId, queues: &mut Queues) -> bool {
+    pub(crate) fn give(&mut self, now: Instant, id: ReaderId, queues: &mut Queues) -> bool {
         let mut has_freed = false;
         while self.credit > 0 && self.opens_until.is_none() {
             if let Some(record) = self.decoded.1.pop_front() {

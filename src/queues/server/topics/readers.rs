@@ -34,7 +34,7 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Where a partition begins, now that the host has deleted its records.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct LogStart {
+pub(crate) struct LogStart {
     pub topic: String,
     pub topic_id: String,
     pub index: i32,
@@ -62,7 +62,7 @@ type Plan = SortedMap<(TopicName, i32), PartitionRequest>;
 
 /// All readers of topics, whose Fetches it combines for each leader.
 #[derive(Debug, Clone, Default)]
-pub struct Readers {
+pub(crate) struct Readers {
     readers: SortedMap<ReaderId, Reader>,
     /// The number of readers of each topic.
     topics: SortedMap<TopicName, usize>,
@@ -79,7 +79,13 @@ pub struct Readers {
 
 impl Readers {
     /// Adds a reader. `Queues::topic_done` follows when its starts are known.
-    pub fn open(&mut self, now: Instant, id: ReaderId, topic: TopicName, from: StreamOffset) {
+    pub(crate) fn open(
+        &mut self,
+        now: Instant,
+        id: ReaderId,
+        topic: TopicName,
+        from: StreamOffset,
+    ) {
         *self.topics.entry(topic.clone()).or_default() += 1;
         self.readers
             .insert(id, Reader::new(topic, from, now + OPEN_TIMEOUT));
@@ -87,7 +93,7 @@ impl Readers {
     }
 
     /// See `Topics::skip_to`.
-    pub fn skip_to(&mut self, now: Instant, starts: &[LogStart]) {
+    pub(crate) fn skip_to(&mut self, now: Instant, starts: &[LogStart]) {
         for reader in self.readers.values_mut() {
             let Some(topic_id) = reader.topic_id.map(|id| id.to_string()) else {
                 continue;
@@ -100,7 +106,7 @@ impl Readers {
     }
 
     /// A reader takes this many more records.
-    pub fn credit(&mut self, now: Instant, id: ReaderId, records: u32, queues: &mut Queues) {
+    pub(crate) fn credit(&mut self, now: Instant, id: ReaderId, records: u32, queues: &mut Queues) {
         let Some(reader) = self.readers.get_mut(&id) else {
             return;
         };
@@ -111,7 +117,7 @@ impl Readers {
     }
 
     /// Removes a reader.
-    pub fn close(&mut self, net: &mut Net, id: ReaderId, queues: &mut Queues) {
+    pub(crate) fn close(&mut self, net: &mut Net, id: ReaderId, queues: &mut Queues) {
         let Some(reader) = self.readers.remove(&id) else {
             return;
         };
@@ -127,12 +133,12 @@ impl Readers {
     }
 
     /// The next `advance` looks at all cursors.
-    pub fn wake(&mut self, now: Instant) {
+    pub(crate) fn wake(&mut self, now: Instant) {
         self.due_at = Some(now);
     }
 
     /// Sends the requests that are due. A reader does not begin while its topic `is_busy`.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -336,7 +342,7 @@ impl Readers {
     }
 
     /// Takes the response to a ListOffsets or a Fetch.
-    pub fn handle_response(
+    pub(crate) fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -444,7 +450,7 @@ impl Readers {
     }
 
     /// How far each reader is.
-    pub fn progress(&self) -> Vec<ReaderProgress<'_>> {
+    pub(crate) fn progress(&self) -> Vec<ReaderProgress<'_>> {
         self.readers
             .iter()
             .map(|(id, reader)| reader.progress(*id))
@@ -452,7 +458,7 @@ impl Readers {
     }
 
     /// When `advance` is due.
-    pub fn deadline(&self) -> Option<Instant> {
+    pub(crate) fn deadline(&self) -> Option<Instant> {
         self.due_at
     }
 }

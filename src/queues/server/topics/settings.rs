@@ -11,7 +11,7 @@ const FALLBACKS: [(&str, &[&str]); 2] = [
 
 /// The settings to negotiate for a stream's topic. The retention is essential, because the
 /// cluster's default would delete different messages than the stream's arguments say.
-pub fn stream_settings(configs: Vec<(&str, String)>) -> Vec<Setting> {
+pub(crate) fn stream_settings(configs: Vec<(&str, String)>) -> Vec<Setting> {
     let configs = configs
         .into_iter()
         .map(|(name, value)| (name.to_owned(), value));

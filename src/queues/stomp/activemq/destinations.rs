@@ -28,7 +28,7 @@ pub(crate) struct Destinations {
 
 impl Destinations {
     /// True if a name says what kind of destination it is.
-    pub fn has_prefix(text: &str) -> bool {
+    pub(crate) fn has_prefix(text: &str) -> bool {
         PREFIXES
             .into_iter()
             .chain(OWN_PREFIXES.map(|own| own.0))
@@ -37,7 +37,7 @@ impl Destinations {
 
     /// The parts of a destination, without their options. A name without a prefix is a queue's. The
     /// first use makes a temporary destination.
-    pub fn parse(
+    pub(crate) fn parse(
         &mut self,
         text: &str,
         client: &mut Client,
@@ -91,7 +91,7 @@ impl Destinations {
     }
 
     /// The name that this connection has for a destination.
-    pub fn name(&self, address: &Address) -> String {
+    pub(crate) fn name(&self, address: &Address) -> String {
         self.names
             .get(address)
             .cloned()

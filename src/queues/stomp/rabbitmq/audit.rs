@@ -8,7 +8,7 @@ use super::destination::Destination;
 use super::headers::boolean;
 use crate::frame::Frame;
 
-pub fn audit_subscribe(frame: &Frame, from: &Destination, queues: &mut Queues) {
+pub(crate) fn audit_subscribe(frame: &Frame, from: &Destination, queues: &mut Queues) {
     for (name, value) in &frame.headers {
         let name = String::from_utf8_lossy(name);
         let has_effect = match &*name {

@@ -10,7 +10,7 @@ use super::headers::{boolean, flag, number};
 use super::refusal::{Refusal, number_in};
 use crate::frame::Frame;
 
-pub const SUBSCRIPTION_PREFIX: &str = "stomp-subscription-";
+pub(crate) const SUBSCRIPTION_PREFIX: &str = "stomp-subscription-";
 /// The queue arguments that a header can set.
 const TEXT_ARGUMENTS: [&str; 4] = [
     "x-queue-type",
@@ -29,7 +29,7 @@ const NUMBER_ARGUMENTS: [&str; 7] = [
 ];
 
 /// True for a header that `queue_spec` reads.
-pub fn describes_queue(header: &str) -> bool {
+pub(crate) fn describes_queue(header: &str) -> bool {
     matches!(
         header,
         "durable" | "persistent" | "auto-delete" | "exclusive"
@@ -78,7 +78,7 @@ pub fn queue_spec(frame: &Frame, destination: &Destination) -> Result<QueueSpec,
 }
 
 /// The arguments of a subscription's consumer.
-pub fn consumer_arguments(frame: &Frame) -> Result<Table, Refusal> {
+pub(crate) fn consumer_arguments(frame: &Frame) -> Result<Table, Refusal> {
     let filter = frame.header("x-stream-filter");
     let arguments = [
         ("x-stream-offset", stream_offset(frame)?),
@@ -103,7 +103,7 @@ pub fn consumer_arguments(frame: &Frame) -> Result<Table, Refusal> {
 }
 
 /// `None` also for a form that RabbitMQ ignores, such as a number without `offset=`.
-pub fn stream_offset(frame: &Frame) -> Result<Option<Value>, Refusal> {
+pub(crate) fn stream_offset(frame: &Frame) -> Result<Option<Value>, Refusal> {
     let Some(text) = frame.header("x-stream-offset") else {
         return Ok(None);
     };
@@ -123,7 +123,7 @@ pub fn stream_offset(frame: &Frame) -> Result<Option<Value>, Refusal> {
 }
 
 /// True if a SUBSCRIBE or an UNSUBSCRIBE is about a durable subscription.
-pub fn is_durable(frame: &Frame) -> bool {
+pub(crate) fn is_durable(frame: &Frame) -> bool {
     ["durable", "persistent"]
         .into_iter()
         .any(|name| flag(frame, name) == Some(true))
@@ -133,7 +133,7 @@ pub fn is_durable(frame: &Frame) -> bool {
 ///
 /// A durable subscription's name is stored, and equals RabbitMQ's, so that exported definitions
 /// fit: the MD5 of the tuple of the routing key and the id, in Erlang's external term format.
-pub fn subscription_queue(frame: &Frame, key: &str) -> Option<String> {
+pub(crate) fn subscription_queue(frame: &Frame, key: &str) -> Option<String> {
     frame.text("x-queue-name").or_else(|| {
         let id = frame.header("id").filter(|_| is_durable(frame))?;
         // The tags are 131: version, 104: tuple (of 2), 106: empty list, 107: string.

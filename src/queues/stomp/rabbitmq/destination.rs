@@ -5,14 +5,14 @@ use std::fmt::Write;
 use super::refusal::Refusal;
 
 const TOPIC_EXCHANGE: &str = "amq.topic";
-pub const TEMP_QUEUE: &str = "/temp-queue/";
+pub(crate) const TEMP_QUEUE: &str = "/temp-queue/";
 const REPLY_QUEUE: &str = "/reply-queue/";
 /// Those that another connection can send to.
 const PREFIXES: [&str; 5] = ["/exchange", "/topic", "/queue", "/amq/queue", REPLY_QUEUE];
 
 /// A parsed `destination` header.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Destination {
+pub(crate) enum Destination {
     /// `/exchange/NAME/KEY`.
     Exchange { name: String, key: String },
     /// `/topic/KEY`.
@@ -26,7 +26,7 @@ pub enum Destination {
 }
 
 impl Destination {
-    pub fn parse(text: &str) -> Result<Self, Refusal> {
+    pub(crate) fn parse(text: &str) -> Result<Self, Refusal> {
         if !text.contains('/') {
             return Ok(Self::Queue(unescaped(text)));
         }

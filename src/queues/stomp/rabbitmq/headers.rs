@@ -9,7 +9,11 @@ use crate::frame::{Frame, Version, Writer};
 
 /// Reads a frame that `Splitter` has measured. `version` decides only whether spaces before a value
 /// are dropped.
-pub fn read(encoded: Bytes, head_bytes: usize, version: Version) -> Result<Frame, &'static str> {
+pub(crate) fn read(
+    encoded: Bytes,
+    head_bytes: usize,
+    version: Version,
+) -> Result<Frame, &'static str> {
     check(&encoded[..head_bytes])?;
     let mut frame = Frame::read(encoded, head_bytes, Version::V1_2)?;
     if version == Version::V1_0 {
@@ -19,7 +23,7 @@ pub fn read(encoded: Bytes, head_bytes: usize, version: Version) -> Result<Frame
 }
 
 /// Drops the spaces before each value.
-pub fn trim(frame: &mut Frame) {
+pub(crate) fn trim(frame: &mut Frame) {
     for (_, value) in &mut frame.headers {
         *value = value.slice(value.iter().take_while(|byte| **byte == b' ').count()..);
     }
@@ -47,7 +51,7 @@ fn check(head: &[u8]) -> Result<(), &'static str> {
 }
 
 /// `None` unless the value is one of the four words that RabbitMQ knows.
-pub fn boolean(value: &[u8]) -> Option<bool> {
+pub(crate) fn boolean(value: &[u8]) -> Option<bool> {
     match value {
         b"true" | b"True" => Some(true),
         b"false" | b"False" => Some(false),
@@ -56,12 +60,12 @@ pub fn boolean(value: &[u8]) -> Option<bool> {
 }
 
 /// The value of a boolean header.
-pub fn flag(frame: &Frame, name: &str) -> Option<bool> {
+pub(crate) fn flag(frame: &Frame, name: &str) -> Option<bool> {
     frame.header(name).and_then(|value| boolean(value))
 }
 
 /// A whole number, with any spaces around it.
-pub fn number<T: FromStr>(value: &[u8]) -> Option<T> {
+pub(crate) fn number<T: FromStr>(value: &[u8]) -> Option<T> {
     std::str::from_utf8(value)
         .ok()?
         .trim_matches(' ')
@@ -70,7 +74,12 @@ pub fn number<T: FromStr>(value: &[u8]) -> Option<T> {
 }
 
 /// Writes a frame. As in RabbitMQ, a body always has its length, and a line feed follows the frame.
-pub fn write(to: &mut Vec<u8>, command: &str, headers: impl FnOnce(&mut Writer), body: &[u8]) {
+pub(crate) fn write(
+    to: &mut Vec<u8>,
+    command: &str,
+    headers: impl FnOnce(&mut Writer),
+    body: &[u8],
+) {
     let mut frame = Writer::new(to, Version::V1_2, command);
     headers(&mut frame);
     frame

@@ -20,7 +20,7 @@ const GUEST: &str = "guest";
 
 /// A connection that has not logged in.
 #[derive(Debug, Clone, Default)]
-pub struct Login {
+pub(crate) struct Login {
     name: String,
     pub port_users: Option<PortUsers>,
     is_in_process: bool,
@@ -28,7 +28,7 @@ pub struct Login {
 }
 
 impl Login {
-    pub fn new(name: String, is_in_process: bool) -> Self {
+    pub(crate) fn new(name: String, is_in_process: bool) -> Self {
         Self {
             name,
             is_in_process,
@@ -38,7 +38,7 @@ impl Login {
 
     /// Opens the connection at the queues, and answers CONNECTED. Returns the version and the name
     /// of the session.
-    pub fn connect(
+    pub(crate) fn connect(
         &mut self,
         mut frame: Frame,
         id: ConnectionId,

@@ -16,7 +16,7 @@ const FIELD_OVERHEAD_BYTES: usize = 6;
 
 /// As in RabbitMQ, every header that is no property becomes an AMQP header, `receipt` and
 /// `content-length` too.
-pub fn properties(frame: &Frame) -> Result<Properties, Refusal> {
+pub(crate) fn properties(frame: &Frame) -> Result<Properties, Refusal> {
     let mut properties = Properties {
         delivery_mode: (flag(frame, "persistent") == Some(true)).then_some(2),
         priority: number_in(frame, "priority")?,
@@ -72,7 +72,7 @@ pub fn properties(frame: &Frame) -> Result<Properties, Refusal> {
 
 /// Writes the message's own headers, in RabbitMQ's order. Of AMQP's headers, only strings and
 /// integers of 32 or 64 bits are passed on.
-pub fn write_headers(frame: &mut Writer, delivery: &Delivery) {
+pub(crate) fn write_headers(frame: &mut Writer, delivery: &Delivery) {
     let properties = &delivery.message.properties;
     let extra = &delivery.extra_headers;
     let own = properties

@@ -12,7 +12,7 @@ const BODY_BYTES_MAX: usize = 2000;
 
 /// What an ERROR frame says.
 #[derive(Debug, Clone)]
-pub struct Refusal {
+pub(crate) struct Refusal {
     message: &'static str,
     body: String,
     header: Option<(&'static str, String)>,
@@ -22,7 +22,7 @@ pub struct Refusal {
 
 impl Refusal {
     /// One that leaves the connection open.
-    pub fn new(message: &'static str, body: impl Into<String>) -> Self {
+    pub(crate) fn new(message: &'static str, body: impl Into<String>) -> Self {
         Self {
             message,
             body: body.into(),
@@ -33,24 +33,24 @@ impl Refusal {
 
     /// RabbitMQ's answer to a header that it can't parse. Since that names no cause, this adds the
     /// header `cause`.
-    pub fn unparsable(cause: impl Into<String>) -> Self {
+    pub(crate) fn unparsable(cause: impl Into<String>) -> Self {
         Self::new("Processing error", "Processing error").with("cause", cause)
     }
 
     /// A limit of tabmq.
-    pub fn too_many(what: &str, most: usize) -> Self {
+    pub(crate) fn too_many(what: &str, most: usize) -> Self {
         ErrorKind::Exhausted
             .because(format!("the limit of {most} {what} is reached"))
             .into()
     }
 
     /// One with the name of an AMQP reply code, which closes the connection.
-    pub fn of_code(code: &'static str, text: &str) -> Self {
+    pub(crate) fn of_code(code: &'static str, text: &str) -> Self {
         Self::new(code, format!("{} - {text}", code.to_ascii_uppercase())).fatal()
     }
 
     #[must_use]
-    pub fn fatal(self) -> Self {
+    pub(crate) fn fatal(self) -> Self {
         Self {
             is_fatal: true,
             ..self
@@ -58,7 +58,7 @@ impl Refusal {
     }
 
     #[must_use]
-    pub fn with(self, header: &'static str, value: impl Into<String>) -> Self {
+    pub(crate) fn with(self, header: &'static str, value: impl Into<String>) -> Self {
         Self {
             header: Some((header, value.into())),
             ..self
@@ -66,7 +66,7 @@ impl Refusal {
     }
 
     /// The frame.
-    pub fn to_bytes(&self) -> Vec<u8> {
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
         let head = |frame: &mut crate::frame::Writer| {
             frame
@@ -102,7 +102,7 @@ impl From<Error> for Refusal {
 }
 
 /// The value of a header that must be a number, if the frame has it.
-pub fn number_in<T: FromStr>(frame: &Frame, name: &str) -> Result<Option<T>, Refusal> {
+pub(crate) fn number_in<T: FromStr>(frame: &Frame, name: &str) -> Result<Option<T>, Refusal> {
     let wrong = || {
         Refusal::unparsable(format!(
             "The header {name} is not a whole number in its range"
@@ -115,7 +115,7 @@ pub fn number_in<T: FromStr>(frame: &Frame, name: &str) -> Result<Option<T>, Ref
 }
 
 /// In double quotes, as Erlang prints a string.
-pub fn quoted(text: impl AsRef<[u8]>) -> String {
+pub(crate) fn quoted(text: impl AsRef<[u8]>) -> String {
     let text = String::from_utf8_lossy(text.as_ref());
     format!(
         "\"{}\"",

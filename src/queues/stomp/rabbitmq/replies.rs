@@ -13,7 +13,7 @@ use crate::frame::Frame;
 
 /// What happens at a barrier.
 #[derive(Debug, Clone)]
-pub enum Reply {
+pub(crate) enum Reply {
     Write(Vec<u8>),
     /// This consumer has had its last delivery.
     Forget(ConsumerId),
@@ -23,7 +23,7 @@ pub enum Reply {
 
 /// The pending receipts and errors of one connection.
 #[derive(Debug, Clone)]
-pub struct Replies {
+pub(crate) struct Replies {
     session: SessionId,
     ordered: VecDeque<Reply>,
     /// The receipt ids of SEND frames, by ticket.
@@ -32,7 +32,7 @@ pub struct Replies {
 }
 
 impl Replies {
-    pub fn new(session: SessionId) -> Self {
+    pub(crate) fn new(session: SessionId) -> Self {
         Self {
             session,
             ordered: VecDeque::new(),
@@ -42,46 +42,46 @@ impl Replies {
     }
 
     /// The number of replies that wait.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.ordered.len() + self.unconfirmed.len()
     }
 
     /// Adds a reply that waits for the earlier deliveries and declarations.
-    pub fn add(&mut self, reply: Reply, queues: &mut Queues) {
+    pub(crate) fn add(&mut self, reply: Reply, queues: &mut Queues) {
         self.ordered.push_back(reply);
         queues.barrier(self.session, false);
     }
 
     /// Adds a reply that also waits until the earlier messages and acks are committed.
-    pub fn add_after_commit(&mut self, bytes: Vec<u8>, queues: &mut Queues) {
+    pub(crate) fn add_after_commit(&mut self, bytes: Vec<u8>, queues: &mut Queues) {
         self.ordered.push_back(Reply::Write(bytes));
         queues.barrier(self.session, true);
     }
 
     /// Takes the reply of an `Output::Barrier`.
-    pub fn pop(&mut self) -> Option<Reply> {
+    pub(crate) fn pop(&mut self) -> Option<Reply> {
         self.ordered.pop_front()
     }
 
     /// The ticket for the next publish.
-    pub fn next_ticket(&self) -> u64 {
+    pub(crate) fn next_ticket(&self) -> u64 {
         self.last_ticket + 1
     }
 
     /// Notes that the queues have taken the publish with `next_ticket`.
-    pub fn expect_confirm(&mut self, receipt: Bytes) {
+    pub(crate) fn expect_confirm(&mut self, receipt: Bytes) {
         self.last_ticket += 1;
         self.unconfirmed.insert(self.last_ticket, receipt);
     }
 
     /// Takes the receipt id of an `Output::Confirm`.
-    pub fn confirmed(&mut self, ticket: u64) -> Option<Bytes> {
+    pub(crate) fn confirmed(&mut self, ticket: u64) -> Option<Bytes> {
         self.unconfirmed.remove(&ticket)
     }
 }
 
 /// A RECEIPT frame.
-pub fn receipt(id: &[u8]) -> Vec<u8> {
+pub(crate) fn receipt(id: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     headers::write(
         &mut bytes,

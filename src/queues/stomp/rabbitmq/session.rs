@@ -26,7 +26,7 @@ const SEPARATOR: &str = "@@";
 
 /// Why a session closes.
 #[derive(Debug, Clone)]
-pub enum End {
+pub(crate) enum End {
     /// With the id of the receipt.
     Disconnect(Option<Bytes>),
     Error(Refusal),
@@ -34,7 +34,7 @@ pub enum End {
 
 /// The state of a connection that has logged in.
 #[derive(Debug, Clone)]
-pub struct Session {
+pub(crate) struct Session {
     id: SessionId,
     name: Name,
     pub version: Version,
@@ -49,7 +49,7 @@ pub struct Session {
 }
 
 impl Session {
-    pub fn open(id: SessionId, name: Name, version: Version, queues: &mut Queues) -> Self {
+    pub(crate) fn open(id: SessionId, name: Name, version: Version, queues: &mut Queues) -> Self {
         queues.open_session(id);
         Self {
             id,
@@ -65,12 +65,12 @@ impl Session {
     }
 
     /// The number of replies that wait for the queues.
-    pub fn pending_replies(&self) -> usize {
+    pub(crate) fn pending_replies(&self) -> usize {
         self.replies.count()
     }
 
     /// True if this frame gives the queues more to store.
-    pub fn is_publishing(&self, frame: &Frame) -> bool {
+    pub(crate) fn is_publishing(&self, frame: &Frame) -> bool {
         match frame.header("transaction") {
             Some(name) => frame.command == "COMMIT" && self.transactions.has_messages(name),
             None => frame.command == "SEND",
@@ -78,14 +78,14 @@ impl Session {
     }
 
     /// Takes a frame of the client.
-    pub fn receive(&mut self, frame: &Frame, queues: &mut Queues) {
+    pub(crate) fn receive(&mut self, frame: &Frame, queues: &mut Queues) {
         if let Err(refusal) = self.execute(frame, queues) {
             self.refuse(refusal, queues);
         }
     }
 
     /// Sends an ERROR after the earlier replies.
-    pub fn refuse(&mut self, refusal: Refusal, queues: &mut Queues) {
+    pub(crate) fn refuse(&mut self, refusal: Refusal, queues: &mut Queues) {
         if refusal.is_fatal {
             self.close(End::Error(refusal), queues);
         } else {
@@ -94,7 +94,7 @@ impl Session {
     }
 
     /// Takes an `Output::Barrier`.
-    pub fn barrier(&mut self, to: &mut Vec<u8>, queues: &mut Queues) {
+    pub(crate) fn barrier(&mut self, to: &mut Vec<u8>, queues: &mut Queues) {
         match self.replies.pop() {
             Some(Reply::Write(bytes)) => to.extend(bytes),
             Some(Reply::Forget(consumer)) => drop(self.subscriptions.remove(consumer)),
@@ -110,7 +110,13 @@ impl Session {
 
     /// Takes an `Output::Confirm`. STOMP has no negative receipt, so a refused message closes the
     /// connection, as in RabbitMQ.
-    pub fn confirm(&mut self, ticket: u64, accepted: bool, to: &mut Vec<u8>, queues: &mut Queues) {
+    pub(crate) fn confirm(
+        &mut self,
+        ticket: u64,
+        accepted: bool,
+        to: &mut Vec<u8>,
+        queues: &mut Queues,
+    ) {
         let Some(id) = self.replies.confirmed(ticket) else {
             return;
         };
@@ -127,14 +133,14 @@ impl Session {
     }
 
     /// Takes an `Output::Cancelled`.
-    pub fn cancelled(&mut self, consumer: ConsumerId, queues: &mut Queues) {
+    pub(crate) fn cancelled(&mut self, consumer: ConsumerId, queues: &mut Queues) {
         if let Some(subscription) = self.subscriptions.remove(consumer) {
             self.refuse(subscription.cancellation(), queues);
         }
     }
 
     /// Takes an `Output::Delivery`.
-    pub fn deliver(&mut self, delivery: &Delivery, to: &mut Vec<u8>, queues: &mut Queues) {
+    pub(crate) fn deliver(&mut self, delivery: &Delivery, to: &mut Vec<u8>, queues: &mut Queues) {
         let Some(consumer) = delivery.consumer else {
             return;
         };

@@ -23,7 +23,7 @@ const DECLARED_MAX: usize = 100_000;
 
 /// The `ack` header of a SUBSCRIBE frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum AckMode {
+pub(crate) enum AckMode {
     Auto,
     /// An ack or a nack also settles all earlier messages of the connection.
     Client,
@@ -32,7 +32,7 @@ pub enum AckMode {
 
 /// One subscription, with the queue that it consumes.
 #[derive(Debug, Clone)]
-pub struct Subscription {
+pub(crate) struct Subscription {
     /// The consumer tag, which is also the first part of each message id.
     pub tag: String,
     pub mode: AckMode,
@@ -42,12 +42,12 @@ pub struct Subscription {
 }
 
 impl Subscription {
-    pub fn id(&self) -> Option<&str> {
+    pub(crate) fn id(&self) -> Option<&str> {
         self.tag.strip_prefix(BY_ID)
     }
 
     /// Tells the client that the queue was deleted.
-    pub fn cancellation(&self) -> Refusal {
+    pub(crate) fn cancellation(&self) -> Refusal {
         let body = format!(
             "The server has canceled a subscription.\nNo more messages will be delivered for {}.\n",
             described(&self.tag)
@@ -59,7 +59,7 @@ impl Subscription {
 
 /// All subscriptions of one connection.
 #[derive(Debug, Clone)]
-pub struct Subscriptions {
+pub(crate) struct Subscriptions {
     session: SessionId,
     active: SortedMap<String, ConsumerId>,
     /// All subscriptions, including the cancelled ones whose last deliveries may still come.
@@ -72,7 +72,7 @@ pub struct Subscriptions {
 }
 
 impl Subscriptions {
-    pub fn new(session: SessionId) -> Self {
+    pub(crate) fn new(session: SessionId) -> Self {
         Self {
             session,
             active: SortedMap::new(),
@@ -82,22 +82,22 @@ impl Subscriptions {
         }
     }
 
-    pub fn get(&self, consumer: ConsumerId) -> Option<&Subscription> {
+    pub(crate) fn get(&self, consumer: ConsumerId) -> Option<&Subscription> {
         self.all.get(&consumer)
     }
 
     /// The active subscription with this consumer tag.
-    pub fn find(&self, tag: &str) -> Option<&Subscription> {
+    pub(crate) fn find(&self, tag: &str) -> Option<&Subscription> {
         self.all.get(self.active.get(tag)?)
     }
 
-    pub fn is_active(&self, consumer: ConsumerId) -> bool {
+    pub(crate) fn is_active(&self, consumer: ConsumerId) -> bool {
         self.get(consumer)
             .is_some_and(|it| self.active.get(&it.tag) == Some(&consumer))
     }
 
     /// The active consumers that don't acknowledge.
-    pub fn without_acks(&self) -> impl Iterator<Item = ConsumerId> {
+    pub(crate) fn without_acks(&self) -> impl Iterator<Item = ConsumerId> {
         self.active
             .values()
             .copied()
@@ -105,7 +105,7 @@ impl Subscriptions {
     }
 
     /// Forgets a consumer. Returns its subscription if that was active.
-    pub fn remove(&mut self, consumer: ConsumerId) -> Option<Subscription> {
+    pub(crate) fn remove(&mut self, consumer: ConsumerId) -> Option<Subscription> {
         let is_active = self.is_active(consumer);
         let subscription = self.all.remove(&consumer).filter(|_| is_active)?;
         self.active.remove(&subscription.tag);
@@ -113,7 +113,7 @@ impl Subscriptions {
     }
 
     /// Declares the queue of `/queue/…`, unless this connection has done so.
-    pub fn declare(
+    pub(crate) fn declare(
         &mut self,
         frame: &Frame,
         to: &Destination,
@@ -139,7 +139,7 @@ impl Subscriptions {
     }
 
     /// Adds the consumer of a SUBSCRIBE. It gets nothing until `Queues::start`.
-    pub fn subscribe(
+    pub(crate) fn subscribe(
         &mut self,
         frame: &Frame,
         from: &Destination,
@@ -205,7 +205,7 @@ impl Subscriptions {
     }
 
     /// Cancels the consumer of an UNSUBSCRIBE. Its last deliveries may still come, until `remove`.
-    pub fn unsubscribe(
+    pub(crate) fn unsubscribe(
         &mut self,
         frame: &Frame,
         queues: &mut Queues,
@@ -231,7 +231,7 @@ impl Subscriptions {
     }
 
     /// The queue behind `/temp-queue/NAME`. Its first use declares it, and subscribes to it.
-    pub fn reply_queue(&mut self, name: &str, queues: &mut Queues) -> Result<Name, Refusal> {
+    pub(crate) fn reply_queue(&mut self, name: &str, queues: &mut Queues) -> Result<Name, Refusal> {
         let tag = [BY_ID, TEMP_QUEUE, name].concat();
         if let Some(subscription) = self.find(&tag) {
             return Ok(subscription.queue.clone());

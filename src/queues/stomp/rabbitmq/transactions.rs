@@ -13,7 +13,7 @@ const HEADER_OVERHEAD_BYTES: usize = 72;
 
 /// What a SEND, an ACK or a NACK does.
 #[derive(Debug, Clone)]
-pub enum Step {
+pub(crate) enum Step {
     Publish {
         message: Box<Message>,
         receipt: Option<Bytes>,
@@ -34,14 +34,14 @@ struct Transaction {
 
 /// The open transactions of one connection.
 #[derive(Debug, Clone, Default)]
-pub struct Transactions {
+pub(crate) struct Transactions {
     open: SortedMap<Bytes, Transaction>,
     bytes: usize,
 }
 
 impl Transactions {
     /// As in RabbitMQ, a second BEGIN empties the transaction.
-    pub fn begin(&mut self, name: &[u8]) -> Result<(), Refusal> {
+    pub(crate) fn begin(&mut self, name: &[u8]) -> Result<(), Refusal> {
         if self.end(name).is_err() && self.open.len() >= OBJECTS_MAX {
             return Err(Refusal::too_many("open transactions", OBJECTS_MAX));
         }
@@ -51,7 +51,12 @@ impl Transactions {
     }
 
     /// Adds the step of a frame of this size.
-    pub fn add(&mut self, name: &[u8], step: Step, frame_bytes: usize) -> Result<(), Refusal> {
+    pub(crate) fn add(
+        &mut self,
+        name: &[u8],
+        step: Step,
+        frame_bytes: usize,
+    ) -> Result<(), Refusal> {
         let transaction = self.open.get_mut(name).ok_or_else(|| unknown(name))?;
         let headers = match &step {
             Step::Publish { message, .. } => message
@@ -81,7 +86,7 @@ impl Transactions {
     }
 
     /// True if its commit would publish.
-    pub fn has_messages(&self, name: &[u8]) -> bool {
+    pub(crate) fn has_messages(&self, name: &[u8]) -> bool {
         self.open.get(name).is_some_and(|it| {
             it.steps
                 .iter()
@@ -90,7 +95,7 @@ impl Transactions {
     }
 
     /// Ends a transaction, and returns its steps.
-    pub fn end(&mut self, name: &[u8]) -> Result<Vec<Step>, Refusal> {
+    pub(crate) fn end(&mut self, name: &[u8]) -> Result<Vec<Step>, Refusal> {
         let transaction = self.open.remove(name).ok_or_else(|| unknown(name))?;
         self.bytes -= transaction.bytes;
         Ok(transaction.steps)

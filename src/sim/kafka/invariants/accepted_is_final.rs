@@ -16,7 +16,7 @@ const FINISHED: [i8; 2] = [2, 4];
 
 /// Checks that a record whose acceptance was confirmed stays finished.
 #[derive(Debug, Clone, Default)]
-pub struct AcceptedIsFinal {
+pub(crate) struct AcceptedIsFinal {
     /// The confirmed records, each with the leader epoch of the group's state at that time.
     confirmed: BTreeMap<i64, i32>,
 }
@@ -24,12 +24,12 @@ pub struct AcceptedIsFinal {
 impl AcceptedIsFinal {
     /// Notes that a member has received the confirmation for the record at `offset`. `state` is the
     /// group's committed state.
-    pub fn confirmed(&mut self, offset: i64, state: &ShareState) {
+    pub(crate) fn confirmed(&mut self, offset: i64, state: &ShareState) {
         self.confirmed.entry(offset).or_insert(state.leader_epoch);
     }
 
     /// Checks the group's committed state.
-    pub fn written(&self, state: &ShareState) -> Checked {
+    pub(crate) fn written(&self, state: &ShareState) -> Checked {
         for (offset, _) in self.confirmed.range(state.start..) {
             let batch = state
                 .batches
@@ -46,7 +46,7 @@ impl AcceptedIsFinal {
 
     /// Checks the records that members hold according to the leader of `epoch`: none may have been
     /// confirmed in that epoch or an earlier one.
-    pub fn held(&self, epoch: LeaderEpoch, held: &[HeldRecords]) -> Checked {
+    pub(crate) fn held(&self, epoch: LeaderEpoch, held: &[HeldRecords]) -> Checked {
         let mut confirmed = held
             .iter()
             .flat_map(|held| self.confirmed.range(held.first.0..=held.last.0));

@@ -13,7 +13,7 @@ use super::{Checked, Checker, Violation};
 
 /// The results that producers got.
 #[derive(Debug, Default)]
-pub struct AckedRecordsKept {
+pub(crate) struct AckedRecordsKept {
     acked: BTreeSet<RecordName>,
     failed: BTreeSet<RecordName>,
 }
@@ -22,7 +22,7 @@ impl AckedRecordsKept {
     /// Checks that the records of a send with acks=all are committed in `tp`, the first at `base`.
     /// `base` is `None` if the send was a duplicate and the broker has forgotten the original's
     /// offset.
-    pub fn acked(
+    pub(crate) fn acked(
         &mut self,
         names: &[RecordName],
         tp: &TopicPartition,
@@ -46,22 +46,17 @@ impl AckedRecordsKept {
     }
 
     /// Notes records that their producer has reported as never sent.
-    pub fn failed(&mut self, names: &[RecordName]) {
+    pub(crate) fn failed(&mut self, names: &[RecordName]) {
         self.failed.extend(names.iter().cloned());
     }
 
-    /// True for a record that was acked.
-    pub fn is_acked(&self, name: &RecordName) -> bool {
-        self.acked.contains(name)
-    }
-
     /// The number of acknowledged records.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.acked.len()
     }
 
     /// At the end of a run: checks that no failed record is in a log.
-    pub fn at_the_end(&self, checker: &Checker) -> Checked {
+    pub(crate) fn at_the_end(&self, checker: &Checker) -> Checked {
         let committed_anyway = self
             .failed
             .iter()

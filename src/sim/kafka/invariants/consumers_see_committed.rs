@@ -9,12 +9,12 @@ use super::{Checked, History, Violation};
 
 /// Compares each batch that a consumer receives with the committed history.
 #[derive(Debug, Default)]
-pub struct ConsumersSeeCommitted;
+pub(crate) struct ConsumersSeeCommitted;
 
 impl ConsumersSeeCommitted {
     /// Checks a batch that a consumer received. `expected` is the offset after the previous batch
     /// of the same assignment; `committed` is the group's committed offset.
-    pub fn given(
+    pub(crate) fn given(
         &self,
         history: &History,
         batch: &FetchedBatch,

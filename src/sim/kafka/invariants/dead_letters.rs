@@ -13,7 +13,7 @@ use super::{Checked, Violation};
 
 /// Checks that each dead letter of a share group has a reason.
 #[derive(Debug, Default)]
-pub struct DeadLetters {
+pub(crate) struct DeadLetters {
     rejected: BTreeSet<i64>,
     dead_lettered: BTreeSet<i64>,
     /// The dead letters below this offset were checked.
@@ -23,12 +23,12 @@ pub struct DeadLetters {
 impl DeadLetters {
     /// Notes that a member has rejected the record at `offset`. The rejection may never reach the
     /// broker.
-    pub fn rejects(&mut self, offset: Offset) {
+    pub(crate) fn rejects(&mut self, offset: Offset) {
         self.rejected.insert(offset.0);
     }
 
     /// Checks the new dead letters. `deliveries_max` is the group's delivery limit.
-    pub fn look(&mut self, letters: &Committed, deliveries_max: i64) -> Checked {
+    pub(crate) fn look(&mut self, letters: &Committed, deliveries_max: i64) -> Checked {
         while self.checked_up_to < letters.end() {
             let letter = letters.record(self.checked_up_to);
             self.checked_up_to = self.checked_up_to.plus(1);
@@ -53,12 +53,12 @@ impl DeadLetters {
     }
 
     /// True if there is a dead letter for the record at `offset`.
-    pub fn has(&self, offset: i64) -> bool {
+    pub(crate) fn has(&self, offset: i64) -> bool {
         self.dead_lettered.contains(&offset)
     }
 
     /// True if a member has rejected the record at `offset`.
-    pub fn is_rejected(&self, offset: i64) -> bool {
+    pub(crate) fn is_rejected(&self, offset: i64) -> bool {
         self.rejected.contains(&offset)
     }
 }

@@ -8,7 +8,7 @@ use tabmq_protocol::records::Record;
 use super::{Checked, Violation};
 
 /// The topic of the results. It has one partition.
-pub const RESULTS: &str = "relay.results";
+pub(crate) const RESULTS: &str = "relay.results";
 
 /// Checks that the committed results have each input record once, in order.
 #[derive(Debug, Clone, Default)]
@@ -36,7 +36,7 @@ impl ExactlyOnce {
     }
 
     /// The first record without a committed result.
-    pub fn next(&self) -> Offset {
+    pub(crate) fn next(&self) -> Offset {
         self.next
     }
 }

@@ -50,14 +50,25 @@ impl GroupOffsetsMonotonic {
     }
 
     /// A group's committed offset for a partition.
-    pub fn committed(&self, group: &str, topic: &TopicName, partition: i32) -> Option<Offset> {
+    pub(crate) fn committed(
+        &self,
+        group: &str,
+        topic: &TopicName,
+        partition: i32,
+    ) -> Option<Offset> {
         self.committed
             .get(&(group.to_owned(), topic.clone(), PartitionIndex(partition)))
             .copied()
     }
 
     /// Checks a successful commit of a consumer.
-    pub fn answered(&self, group: &str, topic: &TopicName, partition: i32, offset: i64) -> Checked {
+    pub(crate) fn answered(
+        &self,
+        group: &str,
+        topic: &TopicName,
+        partition: i32,
+        offset: i64,
+    ) -> Checked {
         let committed = self.committed(group, topic, partition);
         if committed.is_some_and(|committed| committed.0 >= offset) {
             return Ok(());

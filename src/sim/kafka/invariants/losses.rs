@@ -49,7 +49,7 @@ impl Losses {
     }
 
     /// True while some running broker's metadata is from before a loss.
-    pub fn in_sight(&self, world: &World) -> bool {
+    pub(crate) fn in_sight(&self, world: &World) -> bool {
         self.lost_in
             .keys()
             .any(|id| images(world).any(|image| self.may_miss(*id, image)))

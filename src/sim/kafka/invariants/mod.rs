@@ -51,19 +51,22 @@ use super::history::{BatchMark, History};
 use super::storage::FaultyStorage;
 use super::world::World;
 
-pub use accepted_is_final::AcceptedIsFinal;
-pub use acked_records_kept::AckedRecordsKept;
-pub use consumers_see_committed::ConsumersSeeCommitted;
-pub use dead_letters::DeadLetters;
-pub use exactly_once::{ExactlyOnce, RESULTS};
+pub(crate) use accepted_is_final::AcceptedIsFinal;
+pub(crate) use acked_records_kept::AckedRecordsKept;
+pub(crate) use consumers_see_committed::ConsumersSeeCommitted;
+pub(crate) use dead_letters::DeadLetters;
+pub use exactly_once::ExactlyOnce;
+pub(crate) use exactly_once::RESULTS;
 pub use group_offsets_monotonic::GroupOffsetsMonotonic;
 pub use no_duplicates::NoDuplicates;
 pub use no_stale_leaders::NoStaleLeaders;
-pub use one_holder::OneHolder;
-pub use one_owner::OneOwner;
-pub use partition_order::PartitionOrder;
-pub use progress::{all_caught_up, metadata_caught_up};
-pub use transactions_whole::{Ended, TransactionsWhole};
+pub(crate) use one_holder::OneHolder;
+pub(crate) use one_owner::OneOwner;
+pub(crate) use partition_order::PartitionOrder;
+pub(crate) use progress::all_caught_up;
+pub use progress::metadata_caught_up;
+pub(crate) use transactions_whole::Ended;
+pub use transactions_whole::TransactionsWhole;
 
 use commits_durable::CommitsDurable;
 pub(super) use commits_durable::stored_end;
@@ -551,7 +554,7 @@ impl Checker {
     }
 
     /// The highest offset up to which any broker has replayed the metadata log.
-    pub fn highest_replayed_offset(&self) -> Offset {
+    pub(crate) fn highest_replayed_offset(&self) -> Offset {
         self.isr_members.newest()
     }
 
@@ -562,7 +565,7 @@ impl Checker {
     }
 
     /// Call this before a broker loses the writes that it has not flushed.
-    pub fn loses_power(&mut self, world: &World, broker: BrokerId) {
+    pub(crate) fn loses_power(&mut self, world: &World, broker: BrokerId) {
         let logs = self
             .checked
             .keys()
@@ -573,7 +576,7 @@ impl Checker {
     }
 
     /// Call this before a broker loses its storage.
-    pub fn loses_storage(&mut self, world: &World, broker: BrokerId) {
+    pub(crate) fn loses_storage(&mut self, world: &World, broker: BrokerId) {
         self.loses_power(world, broker);
         self.epochs.forget(broker);
     }

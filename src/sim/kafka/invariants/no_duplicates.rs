@@ -33,7 +33,7 @@ impl NoDuplicates {
     }
 
     /// The partitions and offsets at which a record is committed.
-    pub fn places(&self, name: &RecordName) -> &[(TopicPartition, Offset)] {
+    pub(crate) fn places(&self, name: &RecordName) -> &[(TopicPartition, Offset)] {
         self.places.get(name).map_or(&[], Vec::as_slice)
     }
 }

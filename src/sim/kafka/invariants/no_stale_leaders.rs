@@ -24,7 +24,7 @@ pub struct NoStaleLeaders {
 
 impl NoStaleLeaders {
     /// Notes the ended leaderships of a broker that returns from a long pause.
-    pub fn comes_back(&mut self, world: &World, id: BrokerId) {
+    pub(crate) fn comes_back(&mut self, world: &World, id: BrokerId) {
         let Some(broker) = world.broker(id) else {
             return;
         };

@@ -18,7 +18,7 @@ struct Delivery {
 
 /// Checks which member of a share group holds each record, and its number of deliveries.
 #[derive(Debug, Clone, Default)]
-pub struct OneHolder {
+pub(crate) struct OneHolder {
     /// The records that members have now.
     held: BTreeMap<LeaderEpoch, Vec<HeldRecords>>,
     /// The last delivery of each record.
@@ -27,7 +27,7 @@ pub struct OneHolder {
 
 impl OneHolder {
     /// Checks the records that members have according to the leader of `epoch`.
-    pub fn look(
+    pub(crate) fn look(
         &mut self,
         epoch: LeaderEpoch,
         held: &[HeldRecords],

@@ -13,13 +13,13 @@ type PartitionKey = (String, Generation, TopicName, i32);
 
 /// The owners of all partitions in each generation.
 #[derive(Debug, Default)]
-pub struct OneOwner {
+pub(crate) struct OneOwner {
     owners: BTreeMap<PartitionKey, String>,
 }
 
 impl OneOwner {
     /// Checks a member's new assignment.
-    pub fn assigned(
+    pub(crate) fn assigned(
         &mut self,
         group: &str,
         generation: Generation,

@@ -9,18 +9,18 @@ use super::{Checked, History, Violation};
 
 /// Checks that each producer's acknowledged records are in the order of their sends.
 #[derive(Debug, Default)]
-pub struct PartitionOrder {
+pub(crate) struct PartitionOrder {
     acked: BTreeSet<RecordName>,
 }
 
 impl PartitionOrder {
     /// Notes records that were acknowledged with acks=1 or acks=all.
-    pub fn acked(&mut self, names: &[RecordName]) {
+    pub(crate) fn acked(&mut self, names: &[RecordName]) {
         self.acked.extend(names.iter().cloned());
     }
 
     /// Checks the order at the end of a run.
-    pub fn at_the_end(&self, history: &History) -> Checked {
+    pub(crate) fn at_the_end(&self, history: &History) -> Checked {
         for log in history.partitions() {
             let mut seen = BTreeSet::new();
             let mut last_numbers: BTreeMap<String, u64> = BTreeMap::new();

@@ -42,7 +42,7 @@ pub fn metadata_caught_up(world: &World) -> Option<String> {
 }
 
 /// Like `metadata_caught_up`, but every replica must also have exactly the committed records.
-pub fn all_caught_up(world: &World, history: &History) -> Option<String> {
+pub(crate) fn all_caught_up(world: &World, history: &History) -> Option<String> {
     if let Some(missing) = metadata_caught_up(world) {
         return Some(missing);
     }

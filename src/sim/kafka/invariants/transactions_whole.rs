@@ -23,7 +23,7 @@ struct Open {
 
 /// How a transaction ended, as far as its producer knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Ended {
+pub(crate) enum Ended {
     /// The producer got a successful response to its commit.
     Committed,
     /// The producer aborted it, or was replaced before it sent the commit.
@@ -146,7 +146,7 @@ impl TransactionsWhole {
     }
 
     /// Describes a transaction that is still open, if there is one.
-    pub fn is_open(&self) -> Option<String> {
+    pub(crate) fn is_open(&self) -> Option<String> {
         let open = self.open.iter().next();
         open.map(|((log, id), open)| {
             format!(
@@ -157,14 +157,14 @@ impl TransactionsWhole {
     }
 
     /// The records of committed transactions, each with its partition.
-    pub fn visible(&self) -> impl Iterator<Item = (RecordName, TopicPartition)> {
+    pub(crate) fn visible(&self) -> impl Iterator<Item = (RecordName, TopicPartition)> {
         self.visible
             .iter()
             .flat_map(|(name, places)| places.iter().map(|tp| (name.clone(), tp.clone())))
     }
 
     /// A consumer with `read_committed` has got a record.
-    pub fn seen(&self, name: &RecordName, tp: &TopicPartition) -> Checked {
+    pub(crate) fn seen(&self, name: &RecordName, tp: &TopicPartition) -> Checked {
         match self
             .visible
             .get(name)
@@ -179,7 +179,11 @@ impl TransactionsWhole {
 
     /// Compares the visible records with the results that producers got. Each record in `sent` is
     /// in all of `partitions`, or in none.
-    pub fn at_the_end(&self, sent: &BTreeMap<RecordName, Ended>, partitions: usize) -> Checked {
+    pub(crate) fn at_the_end(
+        &self,
+        sent: &BTreeMap<RecordName, Ended>,
+        partitions: usize,
+    ) -> Checked {
         for (name, ended) in sent {
             let seen = self.visible.get(name).map_or(0, BTreeSet::len);
             let right = match ended {

@@ -89,7 +89,7 @@ pub(crate) struct WalModel {
 
 impl WalModel {
     /// A database that has `stored`, as an earlier version has written it.
-    pub fn new(stored: MemoryStorage, seed: u64) -> WalModel {
+    pub(crate) fn new(stored: MemoryStorage, seed: u64) -> WalModel {
         let mut rng = Rng::new(seed);
         let mut up_to = |max: u64| 1 + rng.below(max) as usize;
         let limits = Limits {
@@ -114,13 +114,13 @@ impl WalModel {
     }
 
     /// Replaces the contents.
-    pub fn reset(&mut self, stored: MemoryStorage) {
+    pub(crate) fn reset(&mut self, stored: MemoryStorage) {
         *self = WalModel::new(stored, self.rng.next_u64());
     }
 
     /// Commits operations, perhaps after a failed attempt. Then it may do a step, which may fail,
     /// and may crash.
-    pub fn write(&mut self, ops: &[&IoOp]) {
+    pub(crate) fn write(&mut self, ops: &[&IoOp]) {
         if self.rng.below(50) == 0 {
             self.rows.fault.set(Some(false));
             assert!(at_once(self.wal.write(&self.rows, ops)).is_err());
@@ -142,7 +142,7 @@ impl WalModel {
     }
 
     /// Reads, and panics unless the result is what `model` has.
-    pub fn read(
+    pub(crate) fn read(
         &self,
         model: &MemoryStorage,
         log: LogId,
@@ -167,7 +167,7 @@ impl WalModel {
     }
 
     /// Opens the write-ahead log again, and panics unless all its contents are those of `model`.
-    pub fn reopen(&mut self, model: &mut MemoryStorage) {
+    pub(crate) fn reopen(&mut self, model: &mut MemoryStorage) {
         self.wal = WriteAheadLog::new(self.limits);
         let mut found = self.rows.stored.get_mut().inventory();
         assert_eq!(at_once(self.wal.complete(&self.rows, &mut found)), Ok(()));

@@ -185,7 +185,7 @@ impl World {
     }
 
     /// The number of a broker's starts.
-    pub fn incarnation(&self, id: BrokerId) -> u64 {
+    pub(crate) fn incarnation(&self, id: BrokerId) -> u64 {
         self.nodes.get(&id).map_or(0, |node| node.incarnation)
     }
 
@@ -283,7 +283,7 @@ impl World {
     }
 
     /// Removes a broker and its storage.
-    pub fn retire(&mut self, id: BrokerId) {
+    pub(crate) fn retire(&mut self, id: BrokerId) {
         self.crash(id);
         self.nodes.remove(&id);
     }
@@ -318,7 +318,7 @@ impl World {
 
     /// Crashes a broker in the middle of its storage operations. `rng` decides which of them are
     /// committed, and whether one is torn.
-    pub fn crash_midway(&mut self, id: BrokerId, mut rng: Rng) {
+    pub(crate) fn crash_midway(&mut self, id: BrokerId, mut rng: Rng) {
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else {
             return;
         };
@@ -358,7 +358,7 @@ impl World {
     }
 
     /// Cancels a `crash_after_ios` that has not happened yet.
-    pub fn disarm(&mut self, id: BrokerId) {
+    pub(crate) fn disarm(&mut self, id: BrokerId) {
         if let Some(node) = self.nodes.get_mut(&id) {
             node.crash = None;
         }
@@ -390,7 +390,7 @@ impl World {
 
     /// The storage that a voter votes with, even if it is lost. A nil `directory` matches the
     /// current one.
-    pub fn voter_storage(&self, id: BrokerId, directory: Uuid) -> Option<&FaultyStorage> {
+    pub(crate) fn voter_storage(&self, id: BrokerId, directory: Uuid) -> Option<&FaultyStorage> {
         let node = self.nodes.get(&id)?;
         let mut all = std::iter::once(&node.storage).chain(&node.lost);
         all.find(|storage| directory.is_nil() || storage.quorum_state().directory == directory)
@@ -406,7 +406,7 @@ impl World {
     }
 
     /// How long a broker has been paused, by its own clock.
-    pub fn paused_for(&self, id: BrokerId) -> Option<Duration> {
+    pub(crate) fn paused_for(&self, id: BrokerId) -> Option<Duration> {
         let node = self.nodes.get(&id)?;
         Some(node.clock.read(self.now).since(node.paused_at?))
     }
@@ -444,19 +444,19 @@ impl World {
     }
 
     /// Stops a broker's clock until `start_clock`.
-    pub fn stop_clock(&mut self, id: BrokerId) {
+    pub(crate) fn stop_clock(&mut self, id: BrokerId) {
         let now = self.now;
         self.change_clock(id, |clock| clock.stop(now));
     }
 
     /// Starts a broker's clock again, from the time that it shows.
-    pub fn start_clock(&mut self, id: BrokerId) {
+    pub(crate) fn start_clock(&mut self, id: BrokerId) {
         let now = self.now;
         self.change_clock(id, |clock| clock.resume(now));
     }
 
     /// Moves a broker's clock ahead.
-    pub fn jump_clock(&mut self, id: BrokerId, by: Duration) {
+    pub(crate) fn jump_clock(&mut self, id: BrokerId, by: Duration) {
         self.change_clock(id, |clock| clock.jump(by));
     }
 
@@ -496,18 +496,18 @@ impl World {
 
     /// Cuts the link between two brokers in both directions, until `heal_splits`. `set_cut` does
     /// not heal it.
-    pub fn split(&mut self, a: BrokerId, b: BrokerId) {
+    pub(crate) fn split(&mut self, a: BrokerId, b: BrokerId) {
         self.splits.extend([(a, b), (b, a)]);
     }
 
     /// Ends all splits.
-    pub fn heal_splits(&mut self) {
+    pub(crate) fn heal_splits(&mut self) {
         self.splits.clear();
     }
 
     /// Closes the link between two brokers, or lets it open again. While it is `down`, it can't be
     /// opened. Both brokers see the connections close, and messages in flight are lost.
-    pub fn set_link_down(&mut self, a: BrokerId, b: BrokerId, down: bool) {
+    pub(crate) fn set_link_down(&mut self, a: BrokerId, b: BrokerId, down: bool) {
         let link = self.links.entry((a.min(b), a.max(b))).or_default();
         link.down = down;
         match down {

@@ -26,7 +26,7 @@ pub(super) enum Participant {
 }
 
 impl Participant {
-    pub fn partition(&self) -> Option<&TopicPartition> {
+    pub(crate) fn partition(&self) -> Option<&TopicPartition> {
         if let Self::Partition(tp) = self {
             Some(tp)
         } else {
@@ -50,47 +50,47 @@ pub(super) struct Classic {
 }
 
 impl Classic {
-    pub fn lacks(&self, participant: &Participant) -> bool {
+    pub(crate) fn lacks(&self, participant: &Participant) -> bool {
         !self.added.contains(participant)
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.added.is_empty()
     }
 
-    pub fn add(&mut self, participants: Vec<Participant>) {
+    pub(crate) fn add(&mut self, participants: Vec<Participant>) {
         self.added.extend(participants);
     }
 
     /// Records that a write without a response may still reach the participant.
-    pub fn may_still_get(&mut self, participant: Participant) {
+    pub(crate) fn may_still_get(&mut self, participant: Participant) {
         self.has_stray_request = true;
         self.late.insert(participant);
     }
 
-    pub fn next_to_hold(&self) -> Option<Participant> {
+    pub(crate) fn next_to_hold(&self) -> Option<Participant> {
         self.late.first().cloned()
     }
 
     /// Records that the coordinator has added the participant again. `has_all` is true if that
     /// transaction also has the other participants, which then need not be held.
-    pub fn held(&mut self, participant: &Participant, has_all: bool) {
+    pub(crate) fn held(&mut self, participant: &Participant, has_all: bool) {
         self.is_held = true;
         self.late.retain(|late| !has_all && late != participant);
     }
 
     /// Forgets a participant that can't be held, for example because its topic is deleted.
-    pub fn give_up(&mut self, participant: &Participant) {
+    pub(crate) fn give_up(&mut self, participant: &Participant) {
         self.late.remove(participant);
     }
 
     /// True if the next InitProducerId will abort a transaction.
-    pub fn is_held(&self) -> bool {
+    pub(crate) fn is_held(&self) -> bool {
         self.is_held
     }
 
     /// Ends the transaction, once its outcome is decided. True if the next one needs a new epoch.
-    pub fn end(&mut self) -> bool {
+    pub(crate) fn end(&mut self) -> bool {
         self.added.clear();
         self.has_stray_request
     }

@@ -14,7 +14,7 @@ use super::Sessions;
 impl Sessions {
     /// Decodes acquired records for the host, up to `DECODED_BYTES_MAX`. Those that this client
     /// can't read are released for others. False if there were none to decode.
-    pub fn decode(&mut self, now: Instant, out: &mut Out) -> bool {
+    pub(crate) fn decode(&mut self, now: Instant, out: &mut Out) -> bool {
         let had_any = self
             .sessions
             .values()
@@ -99,7 +99,7 @@ impl Sessions {
     }
 
     /// See `ShareConsumer::waiting`.
-    pub fn waiting(&self) -> usize {
+    pub(crate) fn waiting(&self) -> usize {
         let unread = self
             .sessions
             .values()
@@ -111,7 +111,7 @@ impl Sessions {
     }
 
     /// Takes up to `records_max` records for the host, all of one partition.
-    pub fn take(&mut self, records_max: usize) -> Option<ShareBatch> {
+    pub(crate) fn take(&mut self, records_max: usize) -> Option<ShareBatch> {
         while let Some(mut next) = self.waiting.pop_front() {
             // The locks of some records may have been lost while they waited.
             let is_locked = |at: usize| self.lock(next.first_delivery + at as u64).is_some();

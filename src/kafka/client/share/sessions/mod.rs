@@ -66,7 +66,7 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    pub fn new(options: ShareOptions) -> Self {
+    pub(crate) fn new(options: ShareOptions) -> Self {
         Self {
             options,
             sessions: SortedMap::new(),
@@ -84,7 +84,7 @@ impl Sessions {
     }
 
     /// See `ShareConsumer::reserve`.
-    pub fn reserve(&mut self, records_max: i32) {
+    pub(crate) fn reserve(&mut self, records_max: i32) {
         self.options.records_max = records_max;
     }
 
@@ -132,7 +132,13 @@ impl Sessions {
     }
 
     /// Sends what is due to each broker. `needs_records` is true if the host needs records.
-    pub fn act(&mut self, now: Instant, net: &mut Net, assigned: &Assignment, needs_records: bool) {
+    pub(crate) fn act(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        assigned: &Assignment,
+        needs_records: bool,
+    ) {
         self.plan(now, net, assigned);
         for leader in self.wanted.keys() {
             self.sessions.entry(*leader).or_default();
@@ -160,7 +166,7 @@ impl Sessions {
         });
     }
 
-    pub fn lock(&self, delivery: u64) -> Option<&Lock> {
+    pub(crate) fn lock(&self, delivery: u64) -> Option<&Lock> {
         self.sessions
             .values()
             .find_map(|session| session.locks.get(delivery))
@@ -168,7 +174,7 @@ impl Sessions {
 
     /// Acknowledges a record that the host has finished. Nothing happens if its lock was lost,
     /// which the host knows already.
-    pub fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) {
+    pub(crate) fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) {
         let _ = self
             .sessions
             .values_mut()
@@ -176,7 +182,7 @@ impl Sessions {
     }
 
     /// Acknowledges a record, and answers the call when the broker has done so.
-    pub fn acknowledge(
+    pub(crate) fn acknowledge(
         &mut self,
         now: Instant,
         delivery: u64,
@@ -199,20 +205,20 @@ impl Sessions {
     }
 
     /// True while the host has any record.
-    pub fn are_busy(&self) -> bool {
+    pub(crate) fn are_busy(&self) -> bool {
         self.sessions
             .values()
             .any(|session| session.locks.iter().any(|lock| lock.with_host))
     }
 
     /// True if all sessions are closed.
-    pub fn are_closed(&self) -> bool {
+    pub(crate) fn are_closed(&self) -> bool {
         self.sessions.is_empty()
     }
 
     /// Releases the records that wait for the host. With `all`, it also releases those that the
     /// host has.
-    pub fn release(&mut self, now: Instant, all: bool) {
+    pub(crate) fn release(&mut self, now: Instant, all: bool) {
         self.waiting.clear();
         for session in self.sessions.values_mut() {
             let released = session.locks.iter().filter(|lock| all || !lock.with_host);
@@ -227,7 +233,7 @@ impl Sessions {
     }
 
     /// Sends all acknowledgements and closes the sessions, without waiting for anything.
-    pub fn depart(&mut self, now: Instant, net: &mut Net) {
+    pub(crate) fn depart(&mut self, now: Instant, net: &mut Net) {
         for (broker, session) in &mut self.sessions {
             session.depart(&mut SessionTurn {
                 now,
@@ -239,7 +245,7 @@ impl Sessions {
     }
 
     /// Takes the response to a ShareFetch or ShareAcknowledge.
-    pub fn on_response(
+    pub(crate) fn on_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -478,7 +484,7 @@ impl Sessions {
     }
 
     /// The consumer is closed: fails the host's calls that no broker has answered.
-    pub fn abandon(&mut self, error: &ClientError, out: &mut Out) {
+    pub(crate) fn abandon(&mut self, error: &ClientError, out: &mut Out) {
         for session in std::mem::take(&mut self.sessions).into_values() {
             for (call, _) in session
                 .in_flight
@@ -518,7 +524,7 @@ impl Sessions {
     }
 
     /// When `act` has something to do.
-    pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let paused = self.paused.values().copied().min();
         let sessions = self
             .sessions

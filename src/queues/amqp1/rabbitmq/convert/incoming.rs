@@ -20,7 +20,7 @@ pub(super) const ENTRIES_MAX: usize = 1024;
 
 /// The message, without an exchange and a routing key. A bad `x-cc` or `user-id` is an
 /// `invalid-field`.
-pub fn to_queues(sections: &Sections) -> Result<Message, Error> {
+pub(crate) fn to_queues(sections: &Sections) -> Result<Message, Error> {
     let Some(first) = sections.parts.first() else {
         return Err(Condition::DECODE_ERROR.because("message has no body"));
     };
@@ -46,7 +46,7 @@ pub fn to_queues(sections: &Sections) -> Result<Message, Error> {
 
 /// The headers for the annotations of the outcome `modified`. If a header loses its annotation's
 /// type, a reserved header keeps the original encoding.
-pub fn modified(all: &Value) -> Table {
+pub(crate) fn modified(all: &Value) -> Table {
     let mut headers = annotations(all);
     for (key, value) in all.entries() {
         if let Some(name) = name(key).filter(|name| TYPED.len() + name.len() <= SHORT_BYTES_MAX)

@@ -10,12 +10,12 @@ mod incoming;
 mod outgoing;
 #[cfg(test)]
 mod tests;
-pub mod text;
+pub(crate) mod text;
 mod values;
 
-pub use incoming::{modified, to_queues};
-pub use outgoing::{bare_properties, from_queues};
-pub use values::{fits, map, table};
+pub(crate) use incoming::{modified, to_queues};
+pub(crate) use outgoing::{bare_properties, from_queues};
+pub(crate) use values::{fits, map, table};
 
 /// What `reply-to` has before the name of a queue.
 const QUEUES: &str = "/queues/";

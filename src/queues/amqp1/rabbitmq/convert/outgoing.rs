@@ -21,7 +21,7 @@ const SEARCHED_HEADERS_MAX: usize = 2 * incoming::ENTRIES_MAX;
 const TYPED_HEADERS_MAX: usize = 256;
 
 /// The payload of a transfer.
-pub fn from_queues(delivery: &Delivery) -> Bytes {
+pub(crate) fn from_queues(delivery: &Delivery) -> Bytes {
     let message = &*delivery.message;
     let sections = original(&delivery.message);
     let bare = sections
@@ -39,7 +39,7 @@ pub fn from_queues(delivery: &Delivery) -> Bytes {
 }
 
 /// The properties and the application properties that a client would receive.
-pub fn bare_properties(message: &Message) -> (Fields, Value) {
+pub(crate) fn bare_properties(message: &Message) -> (Fields, Value) {
     match original(message) {
         Some(sections) => (sections.properties, sections.application_properties),
         None => (

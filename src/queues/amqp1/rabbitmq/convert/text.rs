@@ -3,7 +3,7 @@
 const URN: &str = "urn:uuid:";
 
 /// A name as a part of an address.
-pub fn percent_encoded(name: &[u8]) -> String {
+pub(crate) fn percent_encoded(name: &[u8]) -> String {
     let mut text = String::with_capacity(name.len());
     for byte in name {
         match byte.is_ascii_alphanumeric() || b"-._~".contains(byte) {
@@ -15,7 +15,7 @@ pub fn percent_encoded(name: &[u8]) -> String {
 }
 
 /// `None` if a `%` lacks its two digits.
-pub fn percent_decoded(mut text: &[u8]) -> Option<Vec<u8>> {
+pub(crate) fn percent_decoded(mut text: &[u8]) -> Option<Vec<u8>> {
     let mut name = Vec::with_capacity(text.len());
     while let Some(byte) = text.split_off_first() {
         name.push(if *byte == b'%' {

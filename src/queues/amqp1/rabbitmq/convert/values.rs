@@ -12,7 +12,7 @@ pub(super) const SHORT_BYTES_MAX: usize = 255;
 
 /// The entries of a map whose keys and values a table can hold. Any other value gives an empty
 /// table.
-pub fn table(map: &Value) -> Table {
+pub(crate) fn table(map: &Value) -> Table {
     Table(
         map.entries()
             .iter()
@@ -22,7 +22,7 @@ pub fn table(map: &Value) -> Table {
 }
 
 /// True if `table` leaves out nothing of it, at any depth.
-pub fn fits(value: &Value) -> bool {
+pub(crate) fn fits(value: &Value) -> bool {
     match value {
         Value::List(items) | Value::Array(items) => items.iter().all(fits),
         Value::Map(entries) => entries
@@ -33,7 +33,7 @@ pub fn fits(value: &Value) -> bool {
 }
 
 /// A map whose keys are strings.
-pub fn map(table: &Table) -> Value {
+pub(crate) fn map(table: &Table) -> Value {
     Value::Map(
         table
             .0

@@ -16,7 +16,7 @@ use crate::types::{Value, code};
 
 /// What a source's filters ask for.
 #[derive(Debug, Default)]
-pub struct Filters {
+pub(crate) struct Filters {
     /// The equivalent arguments of a stream's consumer in AMQP 0-9-1.
     pub arguments: Table,
     /// The entries of the filter set in the answer.
@@ -26,7 +26,7 @@ pub struct Filters {
 
 /// Reads a filter set. Of two filters that exclude each other, the later one counts. An SQL filter
 /// and the filters on properties exclude each other.
-pub fn read(filter_set: &Value) -> Filters {
+pub(crate) fn read(filter_set: &Value) -> Filters {
     let mut filters = Filters::default();
     let mut by_properties = ByProperties::default();
     let mut by_sql = None;

@@ -32,12 +32,12 @@ enum Test {
 }
 
 impl ByProperties {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.properties.is_empty() && self.application.is_empty()
     }
 
     /// `None` if the filter is wrong, or its section already has one.
-    pub fn add(&mut self, descriptor: u64, filter: &Value) -> Option<()> {
+    pub(crate) fn add(&mut self, descriptor: u64, filter: &Value) -> Option<()> {
         let fields = Some(filter.entries())
             .filter(|it| (1..=FIELDS_MAX).contains(&it.len()))?
             .iter();

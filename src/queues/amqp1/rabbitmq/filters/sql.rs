@@ -16,7 +16,7 @@ pub(super) struct BySql(Sql);
 
 impl BySql {
     /// RabbitMQ looks for this filter under one key only.
-    pub fn of(key: &Value, filter: &Value) -> Option<Self> {
+    pub(crate) fn of(key: &Value, filter: &Value) -> Option<Self> {
         Sql::parse(
             filter
                 .as_str()

@@ -6,7 +6,7 @@ use super::allow;
 use crate::request::call::Call;
 use crate::request::response::{Reply, Response, bad_request, not_found};
 
-pub fn put(call: &mut Call, kind: AddressKind, name: &str) -> Reply {
+pub(crate) fn put(call: &mut Call, kind: AddressKind, name: &str) -> Reply {
     allow(call)?;
     let address = Address {
         kind,
@@ -28,7 +28,7 @@ pub fn put(call: &mut Call, kind: AddressKind, name: &str) -> Reply {
     Ok(Response::put(is_new))
 }
 
-pub fn delete_topic(call: &mut Call, name: &str) -> Reply {
+pub(crate) fn delete_topic(call: &mut Call, name: &str) -> Reply {
     allow(call)?;
     if !is_listed(call, name) {
         return Err(not_found());

@@ -13,13 +13,13 @@ use crate::request::call::Call;
 use crate::request::json::{merged, table_json, text_json};
 use crate::request::response::Reply;
 
-pub fn browse(call: &mut Call, queue: &str) -> Reply<Transfer> {
+pub(crate) fn browse(call: &mut Call, queue: &str) -> Reply<Transfer> {
     allow(call)?;
     let vhost = call.queues.jms_vhost();
     Transfer::browse(call, vhost, queue, message_json)
 }
 
-pub fn retry(call: &mut Call, queue: &str) -> Reply<Transfer> {
+pub(crate) fn retry(call: &mut Call, queue: &str) -> Reply<Transfer> {
     allow(call)?;
     let vhost = call.queues.jms_vhost();
     Transfer::retry(call, vhost, queue, send_back)

@@ -1,10 +1,10 @@
 //! The virtual host of JMS as its clients see it: what ActiveMQ's web console shows and does. All
 //! of it is for administrators.
 
-pub mod destinations;
+pub(crate) mod destinations;
 pub mod messages;
 pub mod scene;
-pub mod schedules;
+pub(crate) mod schedules;
 
 use serde_json::{Value as Json, json};
 use tabmq_queues::Table;
@@ -13,7 +13,7 @@ use tabmq_queues::jms::SELECTOR;
 use crate::request::call::Call;
 use crate::request::response::Reply;
 
-pub fn vhost(call: &Call) -> Reply<Json> {
+pub(crate) fn vhost(call: &Call) -> Reply<Json> {
     allow(call)?;
     Ok(json!({ "name": call.queues.jms_vhost(), "is_separate": call.queues.is_jms_separate() }))
 }

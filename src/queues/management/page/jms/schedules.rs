@@ -10,7 +10,7 @@ use crate::request::response::{Reply, Response, not_found};
 
 /// The first `count` scheduled messages, in the order in which they were scheduled. A queue browser
 /// reads them, since they may be only in the journal.
-pub fn list(call: &mut Call) -> Reply<Transfer> {
+pub(crate) fn list(call: &mut Call) -> Reply<Transfer> {
     allow(call)?;
     call.open(call.queues.jms_vhost())?;
     let list = List::asked_by(call, message_json)?;
@@ -30,7 +30,7 @@ pub fn list(call: &mut Call) -> Reply<Transfer> {
 }
 
 /// Deletes all that waits under one `scheduledJobId`.
-pub fn delete(call: &mut Call, job: &str) -> Reply {
+pub(crate) fn delete(call: &mut Call, job: &str) -> Reply {
     allow(call)?;
     if call.queues.unschedule(Some(job.as_bytes()), ..) > 0 {
         Ok(Response::empty(204))

@@ -18,12 +18,12 @@ pub(in crate::simulation) struct Credit {
 
 impl Credit {
     /// Notes that the receiver has sent a flow with this credit.
-    pub fn set(&mut self, credit: u32) {
+    pub(crate) fn set(&mut self, credit: u32) {
         self.limit = self.count + credit;
         self.allowed = self.allowed.max(self.limit);
     }
 
-    pub fn delivered(&mut self, reader: &Reader) -> Checked {
+    pub(crate) fn delivered(&mut self, reader: &Reader) -> Checked {
         self.count += 1;
         if self.count <= self.allowed {
             return Ok(());
