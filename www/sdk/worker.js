@@ -1,17 +1,6 @@
 // A broker's worker: loads the module the page compiled, opens the broker, announces it, and from then on passes
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
-import init, {
-  BrokerHost,
-  acceptWithOptionalLogin,
-  hideQueueTopics,
-  holdClients,
-  listLogs,
-  onGarbage,
-  progressOf,
-  setEndedHosts,
-  trimLogs,
-  useFaults,
-} from './tabmq.js'
+import init, { BrokerHost, onGarbage, useFaults } from './tabmq.js'
 import { PACKAGE_VERSION, TurnCounter, because, countGarbage, otherScript } from './base/index.js'
 import {
   FaultSlots,
@@ -75,25 +64,25 @@ self.onmessage = async ({ data: message, ports }) => {
       acceptFrom(ports[0])
       break
     case 'advertise':
-      host.advertiseListener(data.listener ?? 0, data.ports, data.hosts ?? [])
+      host.advertise(data.listener ?? 0, data.ports, data.hosts ?? [])
       break
     case 'setUsers':
       host.setUsers(data.users, data.saltKey)
       break
     case 'hideQueueTopics':
-      hideQueueTopics(host, data.streams)
+      host.hideQueueTopics(data.streams)
       break
     case 'holdClients':
-      holdClients(host, data.except, data.isUnbounded ?? false)
+      host.holdClients(data.except, data.isUnbounded ?? false)
       break
     case 'setEndedHosts':
-      setEndedHosts(host, data.hosts)
+      host.setEndedHosts(data.hosts)
       break
     case 'resetCredentials':
       ports[0].postMessage(host.resetCredentials())
       break
     case 'progress': {
-      const progress = progressOf(host, data.probes, turns.add)
+      const progress = host.progress(data.probes, turns.add)
       ports[0].postMessage(progress && { ...progress, turns: turns.count })
       break
     }
@@ -101,10 +90,10 @@ self.onmessage = async ({ data: message, ports }) => {
       turns.whenDue(data, () => ports[0].postMessage(null))
       break
     case 'listLogs':
-      ports[0].postMessage(listLogs(host))
+      ports[0].postMessage(host.listLogs())
       break
     case 'trimLogs':
-      trimLogs(host, data.starts, data.isReset, () => ports[0].postMessage(true))
+      host.trimLogs(data.starts, data.isReset, () => ports[0].postMessage(true))
       break
     case 'spareClients':
       sparedClients = data.clientIds
@@ -144,9 +133,8 @@ function acceptFrom(acceptor) {
   const own = host
   acceptor.onmessage = (/** @type {MessageEvent<import('./messages.js').ToAcceptor | null>} */ { data }) => {
     if (!data || host !== own) return
-    const { end, reached, listener = 0 } = data
-    if (data.mayLogIn) acceptWithOptionalLogin(host, end, data.host, reached, listener)
-    else host.acceptClient(end, data.host, reached, listener, data.mustLogIn ?? false)
+    const login = data.mayLogIn ? 'optional' : data.mustLogIn ? 'required' : undefined
+    host.connectClient(data.end, data.host, data.reached, data.listener, login)
   }
 }
 

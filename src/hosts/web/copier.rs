@@ -179,13 +179,12 @@ impl CopierHost {
     pub fn close(&self) -> Promise {
         self.engine.done(CopierCall::Close)
     }
-}
 
-/// As `CopierHost::init`, for `Writes::InOwnEpoch`.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = initOwnEpoch, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = initOwnEpoch))]
-pub fn init_own_epoch(copier: &CopierHost) -> Promise {
-    copier.engine.done(CopierCall::Init(Writes::InOwnEpoch))
+    /// Like `init`, for `Writes::InOwnEpoch`.
+    #[wasm_bindgen(js_name = initOwnEpoch)]
+    pub fn init_own_epoch(&self) -> Promise {
+        self.engine.done(CopierCall::Init(Writes::InOwnEpoch))
+    }
 }
 
 pub(super) fn offsets_of(numbers: Vec<f64>) -> impl Iterator<Item = Offset> {

@@ -14,85 +14,82 @@ use tabmq_protocol::error::wire_name;
 use super::client::{ms, set};
 use super::{ConsumerHost, clock};
 
-/// Makes a new consumer keep the start positions that an earlier one has chosen.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = keepStarts, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = keepStarts))]
-pub fn keep_starts(host: &ConsumerHost, earlier: &ConsumerHost) {
-    host.engine
-        .machine
-        .borrow_mut()
-        .keep_starts_of(&earlier.engine.machine.borrow());
-}
+#[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen)]
+impl ConsumerHost {
+    /// Makes a new consumer keep the start positions that an earlier one has chosen.
+    #[wasm_bindgen(js_name = keepStarts)]
+    pub fn keep_starts(&self, earlier: &ConsumerHost) {
+        self.engine
+            .machine
+            .borrow_mut()
+            .keep_starts_of(&earlier.engine.machine.borrow());
+    }
 
-/// Resolves when the start of each assigned partition is known, or after `wait_ms`.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = awaitStarts, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = awaitStarts))]
-pub fn await_starts(host: &ConsumerHost, wait_ms: u32) -> Promise {
-    let start = move |consumer: &mut Consumer, now, id| consumer.await_starts(now, id, ms(wait_ms));
-    let call = Rc::clone(&host.engine).call_with(start);
-    future_to_promise(async move { call.await.map(|_| JsValue::UNDEFINED) })
-}
+    /// Resolves when the start of each assigned partition is known, or after `wait_ms`.
+    #[wasm_bindgen(js_name = awaitStarts)]
+    pub fn await_starts(&self, wait_ms: u32) -> Promise {
+        let start =
+            move |consumer: &mut Consumer, now, id| consumer.await_starts(now, id, ms(wait_ms));
+        let call = Rc::clone(&self.engine).call_with(start);
+        future_to_promise(async move { call.await.map(|_| JsValue::UNDEFINED) })
+    }
 
-/// The id of the topic that the consumer reads under this name.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = consumedTopicId, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = consumedTopicId))]
-pub fn consumed_topic_id(host: &ConsumerHost, topic: &str) -> Option<String> {
-    let consumer = host.engine.machine.borrow();
-    let id = consumer.topic_id(&TopicName::from(topic))?;
-    Some(id.to_string())
-}
+    /// The id of the topic that the consumer reads under this name.
+    #[wasm_bindgen(js_name = consumedTopicId)]
+    pub fn consumed_topic_id(&self, topic: &str) -> Option<String> {
+        let consumer = self.engine.machine.borrow();
+        let id = consumer.topic_id(&TopicName::from(topic))?;
+        Some(id.to_string())
+    }
 
-/// Pauses a partition before a retry.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = postponePartition, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = postponePartition))]
-pub fn postpone_partition(host: &ConsumerHost, topic: &str, partition: i32, pause_ms: u32) {
-    let tp = TopicPartition::new(topic, partition);
-    host.engine
-        .machine
-        .borrow_mut()
-        .postpone(clock::now(), &tp, ms(pause_ms));
-}
+    /// Pauses a partition before a retry.
+    #[wasm_bindgen(js_name = postponePartition)]
+    pub fn postpone_partition(&self, topic: &str, partition: i32, pause_ms: u32) {
+        let tp = TopicPartition::new(topic, partition);
+        self.engine
+            .machine
+            .borrow_mut()
+            .postpone(clock::now(), &tp, ms(pause_ms));
+    }
 
-/// Requests metadata at once.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = refreshMetadata, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = refreshMetadata))]
-pub fn refresh_metadata(host: &ConsumerHost) {
-    host.engine
-        .machine
-        .borrow_mut()
-        .refresh_metadata(clock::now());
-    host.engine.turn();
-}
+    /// Requests metadata at once.
+    #[wasm_bindgen(js_name = refreshMetadata)]
+    pub fn refresh_metadata(&self) {
+        self.engine
+            .machine
+            .borrow_mut()
+            .refresh_metadata(clock::now());
+        self.engine.turn();
+    }
 
-/// Tells the consumer whether somebody is waiting for its commits.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = setPromptCommits, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = setPromptCommits))]
-pub fn set_prompt_commits(host: &ConsumerHost, is_prompt: bool) {
-    host.engine
-        .machine
-        .borrow_mut()
-        .set_prompt_commits(is_prompt);
-    host.engine.turn();
-}
+    /// Tells the consumer whether somebody is waiting for its commits.
+    #[wasm_bindgen(js_name = setPromptCommits)]
+    pub fn set_prompt_commits(&self, is_prompt: bool) {
+        self.engine
+            .machine
+            .borrow_mut()
+            .set_prompt_commits(is_prompt);
+        self.engine.turn();
+    }
 
-/// The page is being frozen, or runs again.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = suspendConsumer, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = suspendConsumer))]
-pub fn suspend_consumer(host: &ConsumerHost, is_suspended: bool) {
-    host.engine
-        .machine
-        .borrow_mut()
-        .set_suspended(clock::now(), is_suspended);
-    host.engine.turn();
-}
+    /// The page is being frozen, or runs again.
+    #[wasm_bindgen(js_name = setSuspended)]
+    pub fn set_suspended(&self, is_suspended: bool) {
+        self.engine
+            .machine
+            .borrow_mut()
+            .set_suspended(clock::now(), is_suspended);
+        self.engine.turn();
+    }
 
-/// Takes the notices that are to be logged: `[{ kind, topic, partition, offset, to, error }, ...]`,
-/// each with the fields that it has.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = takeNotices, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = takeNotices))]
-pub fn take_notices(host: &ConsumerHost) -> Array {
-    let notices = host.engine.machine.borrow_mut().take_notices(clock::now());
-    notices.iter().map(notice_object).collect()
+    /// Takes the notices that are to be logged, each with the fields that it has:
+    /// `[{ kind, topic, partition, offset, to, error }, ...]`.
+    #[wasm_bindgen(js_name = takeNotices)]
+    pub fn take_notices(&self) -> Array {
+        let notices = self.engine.machine.borrow_mut().take_notices(clock::now());
+        notices.iter().map(notice_object).collect()
+    }
 }
 
 fn notice_object(notice: &ConsumerNotice) -> JsValue {

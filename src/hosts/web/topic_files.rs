@@ -119,6 +119,28 @@ impl PartitionExport {
         }
         Ok(Some(pieces.iter().map(piece).collect()))
     }
+
+    /// Returns `{ start, next, end, hadGap, holes }` after a read.
+    pub fn progress(&self) -> Object {
+        let object = Object::new();
+        let (start, next) = self.read.get().unwrap_or_default();
+        for (name, offset) in [
+            ("start", start),
+            ("next", next),
+            ("end", self.end.get().unwrap_or_default()),
+        ] {
+            set(&object, name, &(offset.0 as f64).into());
+        }
+        set(&object, "hadGap", &self.had_gap.get().into());
+        set(&object, "holes", &self.holes.take());
+        object
+    }
+
+    /// Begins again at the log start offset, after a read has failed.
+    pub fn restart(&self, keeps_end: bool) {
+        self.read.set(None);
+        self.end.set(self.end.get().filter(|_| keeps_end));
+    }
 }
 
 impl PartitionExport {
@@ -158,32 +180,6 @@ impl PartitionExport {
             }
         }
     }
-}
-
-/// Returns `{ start, next, end, hadGap, holes }` after a read.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = exportProgress, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = exportProgress))]
-pub fn export_progress(source: &PartitionExport) -> Object {
-    let object = Object::new();
-    let (start, next) = source.read.get().unwrap_or_default();
-    for (name, offset) in [
-        ("start", start),
-        ("next", next),
-        ("end", source.end.get().unwrap_or_default()),
-    ] {
-        set(&object, name, &(offset.0 as f64).into());
-    }
-    set(&object, "hadGap", &source.had_gap.get().into());
-    set(&object, "holes", &source.holes.take());
-    object
-}
-
-/// Begins again at the log start offset, after a read has failed.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = exportAgain, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = exportAgain))]
-pub fn export_again(source: &PartitionExport, keeps_end: bool) {
-    source.read.set(None);
-    source.end.set(source.end.get().filter(|_| keeps_end));
 }
 
 fn piece(piece: &Piece) -> JsValue {

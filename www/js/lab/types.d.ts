@@ -43,7 +43,7 @@ export type RecordPosition = { topic: string; partition: number; offset: number 
 
 /** One thing that happened. lab/src/fact.rs has the fields of each kind. */
 export interface Fact {
-  /** Why a command was refused, or why an event happened. */
+  /** Why a command was refused. */
   coded?: import('../../sdk/index.js').Coded
   id: number
   at: number

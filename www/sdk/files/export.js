@@ -1,5 +1,4 @@
 // Reads a topic as Kafka's own files, while clients write to it and brokers compact and trim it.
-import { exportAgain, exportProgress } from '../tabmq.js'
 import { ConfigResourceTypes, JOURNAL_TOPIC, KafkaJSError, KafkaJSTimeout, check, coded } from '../base/index.js'
 import { asking } from '../platform/index.js'
 import { merged, warnOfHoles } from './holes.js'
@@ -157,7 +156,7 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
       // Without the tombstones and markers that followed them, the records so far would be wrong.
       sink.discard()
       const isFresh = ++restarts <= FRESH_STARTS
-      exportAgain(source, !isFresh && !isTable)
+      source.restart(!isFresh && !isTable)
       if (isFresh) firstEnd = Infinity
       firstReadAt = Infinity
       followedMs = 0
@@ -166,7 +165,7 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
 
     if (!pieces) break
     const from = progress?.next ?? -1
-    progress = /** @type {NonNullable<typeof progress>} */ (exportProgress(source))
+    progress = /** @type {NonNullable<typeof progress>} */ (source.progress())
     // If the log's start has not passed the position, retention was not the cause: the log has lost its end.
     if (outOfRange && progress.start <= from) throw outOfRange
     outOfRange = undefined

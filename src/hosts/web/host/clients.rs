@@ -27,16 +27,19 @@ use crate::transport::post_frame;
 /// The broker reports to a client that came through TCP after it has read this many bytes.
 const READ_REPORT_BYTES: usize = 64 * 1024;
 
-/// Makes all clients wait, except those with these ids. Without a list, the hold ends.
-/// `is_unbounded` lifts the limit of a storage in memory.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = holdClients, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = holdClients))]
-pub fn hold_clients(host: &BrokerHost, except: Option<Vec<String>>, is_unbounded: bool) {
-    if let Store::Memory(memory) = &host.inner.store {
-        memory.borrow_mut().set_unbounded(is_unbounded);
+#[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen)]
+impl BrokerHost {
+    /// Makes all clients wait, except those with these ids. Without a list, the hold ends.
+    /// `is_unbounded` lifts the limit of a storage in memory.
+    #[wasm_bindgen(js_name = holdClients)]
+    pub fn hold_clients(&self, except: Option<Vec<String>>, is_unbounded: bool) {
+        if let Store::Memory(memory) = &self.inner.store {
+            memory.borrow_mut().set_unbounded(is_unbounded);
+        }
+        self.inner
+            .turn(|broker, now| broker.hold_clients(now, except));
     }
-    host.inner
-        .turn(|broker, now| broker.hold_clients(now, except));
 }
 
 /// The open connections, by their numbers in `Conn::Client`.

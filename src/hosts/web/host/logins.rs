@@ -2,7 +2,6 @@
 
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
-use web_sys::MessagePort;
 
 use tabmq_sasl::server::Nonce;
 use tabmq_sasl::users::ConfiguredUsers;
@@ -24,30 +23,15 @@ pub(super) fn nonce() -> Nonce {
     nonce
 }
 
-/// Like `acceptClient`, for a client that may log in but doesn't have to.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = acceptWithOptionalLogin, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = acceptWithOptionalLogin))]
-pub fn accept_with_optional_login(
-    broker: &BrokerHost,
-    port: MessagePort,
-    host: String,
-    reached: Option<String>,
-    listener: u8,
-) {
-    let conn = broker.open_client(port, host, reached, listener);
-    broker.inner.broker.borrow_mut().offer_login(conn, nonce());
-}
-
-/// Hides the queue server's topics, and the topics of `streams`, from clients that use TCP.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = hideQueueTopics, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = hideQueueTopics))]
-pub fn hide_queue_topics(broker: &BrokerHost, streams: Vec<String>) {
-    broker.inner.broker.borrow_mut().hide_queue_topics(streams);
-}
-
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl BrokerHost {
+    /// Hides the queue server's topics, and the topics of `streams`, from clients that use TCP.
+    #[wasm_bindgen(js_name = hideQueueTopics)]
+    pub fn hide_queue_topics(&self, streams: Vec<String>) {
+        self.inner.broker.borrow_mut().hide_queue_topics(streams);
+    }
+
     /// Sets the users that have passwords: a list of `[name, password]`, or of
     /// `[name, password, mechanism]` for one mechanism. `salt_key` is random, and the same at all
     /// brokers.

@@ -85,7 +85,7 @@ struct Inner {
     trimming: PendingTrims,
     timer: Rc<Timer>,
     page: Page,
-    /// A function to call once, at the end of the next turn: see `progress_of`.
+    /// A function to call once, at the end of the next turn: see `BrokerHost::progress`.
     on_turn: Cell<Option<Function>>,
     metrics_scheduled: Cell<bool>,
     /// True if a client, an event or storage has kept the broker busy in this turn.
@@ -222,25 +222,29 @@ impl BrokerHost {
     /// `host` names the client's tab or worker. For a client that came through TCP, `host` is its
     /// address, and `reached` is the address at which it has reached this broker. The broker then
     /// also reports the bytes that it has read: see `clients`.
+    ///
+    /// `listener` is the number of the client's listener, 0 by default. `login` is `required`, or
+    /// `optional` for a client that may log in but doesn't have to.
     #[wasm_bindgen(js_name = connectClient)]
-    pub fn connect_client(&self, port: MessagePort, host: String, reached: Option<String>) {
-        self.accept_client(port, host, reached, 0, false);
-    }
-
-    /// Like `connectClient`, for a client that came through the listener with this number.
-    #[wasm_bindgen(js_name = acceptClient)]
-    pub fn accept_client(
+    pub fn connect_client(
         &self,
         port: MessagePort,
         host: String,
         reached: Option<String>,
-        listener: u8,
-        must_log_in: bool,
+        listener: Option<u8>,
+        login: Option<String>,
     ) {
-        let conn = self.open_client(port, host, reached, listener);
-        if must_log_in {
-            self.inner
-                .turn(|broker, now| broker.require_login(now, conn, logins::nonce()));
+        let conn = self.open_client(port, host, reached, listener.unwrap_or(0));
+        match login.as_deref() {
+            None => {}
+            Some("optional") => self
+                .inner
+                .broker
+                .borrow_mut()
+                .offer_login(conn, logins::nonce()),
+            Some(_) => self
+                .inner
+                .turn(|broker, now| broker.require_login(now, conn, logins::nonce())),
         }
     }
 
@@ -274,13 +278,7 @@ impl BrokerHost {
     }
 
     /// Sets the brokers' addresses on a listener: lists of `[id, port]` and of `[id, host]`.
-    #[wasm_bindgen(js_name = advertiseListener)]
-    pub fn advertise_listener(
-        &self,
-        listener: u8,
-        ports: &JsValue,
-        hosts: &JsValue,
-    ) -> Result<(), JsValue> {
+    pub fn advertise(&self, listener: u8, ports: &JsValue, hosts: &JsValue) -> Result<(), JsValue> {
         self.inner
             .broker
             .borrow_mut()

@@ -12,12 +12,15 @@ use tabmq_broker::Broker;
 use super::BrokerHost;
 use super::page::Page;
 
-/// Aborts the open transactions of these tabs and workers.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = setEndedHosts, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = setEndedHosts))]
-pub fn set_ended_hosts(host: &BrokerHost, hosts: Vec<String>) {
-    host.inner
-        .turn(|broker, now| broker.set_ended_hosts(now, hosts));
+#[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen)]
+impl BrokerHost {
+    /// Aborts the open transactions of these tabs and workers.
+    #[wasm_bindgen(js_name = setEndedHosts)]
+    pub fn set_ended_hosts(&self, hosts: Vec<String>) {
+        self.inner
+            .turn(|broker, now| broker.set_ended_hosts(now, hosts));
+    }
 }
 
 /// Tells the page once of each tab or worker that has an open transaction.

@@ -25,22 +25,24 @@ impl FromJs for Probe {
     }
 }
 
-/// See `www/sdk/waits/progress.d.ts`. Null if the broker has ended. `on_turn` is called once, at
-/// the end of the broker's next turn, unless this function is called again before.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = progressOf, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = progressOf))]
-pub fn progress_of(
-    host: &BrokerHost,
-    probes: &JsValue,
-    on_turn: Option<Function>,
-) -> Result<JsValue, JsValue> {
-    let probes = Vec::<Probe>::from_js(probes)?;
-    let mut progress = None;
+#[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen)]
+impl BrokerHost {
+    /// See `www/sdk/waits/progress.d.ts`. Null if the broker has ended. `on_turn` is called once,
+    /// at the end of the broker's next turn, unless this method is called again before.
+    pub fn progress(
+        &self,
+        probes: &JsValue,
+        on_turn: Option<Function>,
+    ) -> Result<JsValue, JsValue> {
+        let probes = Vec::<Probe>::from_js(probes)?;
+        let mut progress = None;
 
-    host.inner.on_turn.take();
-    host.inner
-        .turn(|broker, now| progress = Some(broker.progress(now, &probes)));
-    host.inner.on_turn.set(on_turn);
+        self.inner.on_turn.take();
+        self.inner
+            .turn(|broker, now| progress = Some(broker.progress(now, &probes)));
+        self.inner.on_turn.set(on_turn);
 
-    Ok(progress.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)
+        Ok(progress.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)
+    }
 }

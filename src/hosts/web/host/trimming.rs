@@ -14,45 +14,47 @@ use tabmq_broker::{Broker, Trim};
 use super::BrokerHost;
 use crate::args::field;
 
-/// See `LogList` in `www/sdk/messages.d.ts`. Null if the broker has ended.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = listLogs, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = listLogs))]
-pub fn list_logs(host: &BrokerHost) -> Result<JsValue, JsValue> {
-    let mut list = None;
-    host.inner
-        .turn(|broker, now| list = Some(broker.list_logs(now)));
-    Ok(list.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)
-}
-
-/// Deletes the records below each of `starts`, and then calls `done`.
-#[cfg_attr(feature = "app", wasm_bindgen(js_name = trimLogs, js_namespace = __tabmq))]
-#[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = trimLogs))]
-pub fn trim_logs(
-    host: &BrokerHost,
-    starts: Vec<JsValue>,
-    is_reset: bool,
-    done: Function,
-) -> Result<(), JsValue> {
-    let mut trims = Vec::new();
-    for start in &starts {
-        let log = LogId {
-            topic_id: TopicId(field(start, "topicId")?),
-            partition: PartitionIndex(field(start, "index")?),
-        };
-        trims.push(Trim::new(log, Offset(field(start, "offset")?), is_reset));
+#[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
+#[cfg_attr(not(feature = "app"), wasm_bindgen)]
+impl BrokerHost {
+    /// See `LogList` in `www/sdk/messages.d.ts`. Null if the broker has ended.
+    #[wasm_bindgen(js_name = listLogs)]
+    pub fn list_logs(&self) -> Result<JsValue, JsValue> {
+        let mut list = None;
+        self.inner
+            .turn(|broker, now| list = Some(broker.list_logs(now)));
+        Ok(list.serialize(&serde_wasm_bindgen::Serializer::json_compatible())?)
     }
 
-    host.inner
-        .trimming
-        .calls
-        .borrow_mut()
-        .push(Call { trims, done });
-    host.inner.turn(|broker, now| {
-        if is_reset {
-            broker.end_delays(now);
+    /// Deletes the records below each of `starts`, and then calls `done`.
+    #[wasm_bindgen(js_name = trimLogs)]
+    pub fn trim_logs(
+        &self,
+        starts: Vec<JsValue>,
+        is_reset: bool,
+        done: Function,
+    ) -> Result<(), JsValue> {
+        let mut trims = Vec::new();
+        for start in &starts {
+            let log = LogId {
+                topic_id: TopicId(field(start, "topicId")?),
+                partition: PartitionIndex(field(start, "index")?),
+            };
+            trims.push(Trim::new(log, Offset(field(start, "offset")?), is_reset));
         }
-    });
-    Ok(())
+
+        self.inner
+            .trimming
+            .calls
+            .borrow_mut()
+            .push(Call { trims, done });
+        self.inner.turn(|broker, now| {
+            if is_reset {
+                broker.end_delays(now);
+            }
+        });
+        Ok(())
+    }
 }
 
 /// A call of `trim_logs` that has not finished.

@@ -78,9 +78,9 @@ export class Replay {
    * @param {Fact} fact
    * @param {RunSnapshot['scene']} scene
    */
-  #emitFact({ node: id, event, coded, state }, scene) {
+  #emitFact({ node: id, event, state }, scene) {
     if (typeof id !== 'number') return
-    if (event) return this.#emit(event.type, id, coded ? { ...event, coded } : event)
+    if (event) return this.#emit(event.type, id, event)
 
     const known = this.model.brokers.get(id)
     const frozen = this.#frozen.get(id)

@@ -112,7 +112,7 @@ export function factWords(fact) {
     case 'queue':
       return queuePart?.stepWords(fact) ?? { text: fact.step }
     case 'event':
-      return eventWords({ ...fact.event, coded: fact.coded })
+      return eventWords(fact.event)
     case 'frame':
       return frameWords(fact)
     case 'stored':

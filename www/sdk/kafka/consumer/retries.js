@@ -9,7 +9,6 @@ import {
   RejectError,
   messageOf,
 } from '../../base/index.js'
-import { postponePartition } from '../../tabmq.js'
 import { Backoff, isRecoverable } from '../common/index.js'
 import { partitionKey } from './batches-in-flight.js'
 import { EVENTS } from './events.js'
@@ -207,7 +206,7 @@ export class Retries {
    * @param {number} ms
    */
   #postpone({ topic, partition }, ms) {
-    postponePartition(this.#run.host, topic, partition, ms)
+    this.#run.host.postponePartition(topic, partition, ms)
   }
 
   /**

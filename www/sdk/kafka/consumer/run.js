@@ -1,14 +1,6 @@
 // One run of a consumer, from `run` to `stop`. It starts and ends a Rust consumer, and passes on its events and the
 // program's calls. delivery.js passes the records to the handlers.
-import {
-  ConsumerHost,
-  awaitStarts,
-  consumedTopicId,
-  keepStarts,
-  refreshMetadata,
-  setPromptCommits,
-  suspendConsumer,
-} from '../../tabmq.js'
+import { ConsumerHost } from '../../tabmq.js'
 import { KafkaJSNonRetriableError, coded, groupError, messageOf, typed } from '../../base/index.js'
 import { asking, endWith, onFreeze, whileOpen } from '../../platform/index.js'
 import { BatchesInFlight } from './batches-in-flight.js'
@@ -99,7 +91,7 @@ export class ConsumerRun {
   #onFreeze = (/** @type {boolean} */ isFrozen) => {
     if (isFrozen && !this.#parts.brokersStay()) return
     if (isFrozen) this.#inFlight.reportProgress()
-    suspendConsumer(this.#host, isFrozen)
+    this.#host.setSuspended(isFrozen)
   }
 
   /** @param {RunParts} parts */
@@ -158,7 +150,7 @@ export class ConsumerRun {
       () => this.#handover?.end(),
       whileOpen(this.#onPageHide),
       onFreeze(this.#onFreeze),
-      watchTopics(parts.watch, parts.topics, () => refreshMetadata(this.#host)),
+      watchTopics(parts.watch, parts.topics, () => this.#host.refreshMetadata()),
       // Members learn of a rebalance from the response to a heartbeat. A heartbeat now saves the wait for the next one.
       parts.onRebalance((group) => {
         if (group === this.#groupId) this.#host.heartbeat()
@@ -166,7 +158,7 @@ export class ConsumerRun {
     ]
     // A program that sets the interval may want its commits late.
     if (options.autoCommitInterval === undefined)
-      this.#unwatches.push(watchAwaitedCommits((isPrompt) => setPromptCommits(this.#host, isPrompt)))
+      this.#unwatches.push(watchAwaitedCommits((isPrompt) => this.#host.setPromptCommits(isPrompt)))
 
     this.#unlisten = endWith(closed, {
       end: (reason) => {
@@ -184,7 +176,7 @@ export class ConsumerRun {
    * @param {ConsumerRun} earlier
    */
   keepStartsOf(earlier) {
-    keepStarts(this.#host, earlier.#host)
+    this.#host.keepStarts(earlier.#host)
   }
 
   #unwatch() {
@@ -245,7 +237,7 @@ export class ConsumerRun {
 
     // A record that the program sends after `run` must not count as one from before the start.
     if ((eachMessage || eachBatch) && [...this.#parts.topics.values()].includes(false))
-      await awaitStarts(this.#host, STARTS_MS).catch(() => {})
+      await this.#host.awaitStarts(STARTS_MS).catch(() => {})
   }
 
   /** @param {string} type @param {any} payload */
@@ -375,7 +367,7 @@ export class ConsumerRun {
 
   /** @param {string} topic */
   topicId(topic) {
-    return consumedTopicId(this.#host, topic)
+    return this.#host.consumedTopicId(topic)
   }
 
   /** @type {Member['readerOf']} */

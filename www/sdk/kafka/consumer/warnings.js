@@ -1,6 +1,5 @@
 // Logs the problems that a consumer handles by itself, and that its program would otherwise not notice: skipped or
 // repeated records, and long waits.
-import { takeNotices } from '../../tabmq.js'
 import { partitionKey } from './batches-in-flight.js'
 
 /** How long eachBatch may get the same records without resolving one until the log says so, in ms. */
@@ -68,7 +67,7 @@ export class Warnings {
   flush() {
     const { consumer, log } = this.#parts
     /** @type {Notice[]} */
-    const notices = takeNotices(this.#host)
+    const notices = this.#host.takeNotices()
 
     for (const notice of notices) {
       const { kind, ...details } = notice

@@ -1,5 +1,4 @@
 // The clients that all topics of a migration share, and the limit on their work in flight.
-import { initOwnEpoch } from '../../tabmq.js'
 import { asking, closingForMany } from '../../platform/index.js'
 import { Kafka, topicIdOf } from '../../kafka/index.js'
 import { Checkpoints } from './checkpoints.js'
@@ -63,7 +62,7 @@ export class Clients {
     this.signal.throwIfAborted()
     const producer = this.#open(this.#options.target, this.id)
     try {
-      await asking(() => initOwnEpoch(producer))
+      await asking(() => producer.initOwnEpoch())
       return producer
     } catch (error) {
       if (error?.type !== 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED') throw error
