@@ -26,31 +26,31 @@ impl From<InputError> for JsValue {
 }
 
 #[wasm_bindgen]
-pub(crate) struct LabRun(Run);
+pub struct LabRun(Run);
 
 #[wasm_bindgen]
 impl LabRun {
     #[wasm_bindgen(constructor)]
-    pub(crate) fn new(script: &str) -> Result<LabRun, InputError> {
+    pub fn new(script: &str) -> Result<LabRun, InputError> {
         Run::open(&parse(script)?).map(Self)
     }
 
-    pub(crate) fn rules() -> String {
+    pub fn rules() -> String {
         crate::rules::rules().to_string()
     }
 
-    pub(crate) fn fork(&self) -> LabRun {
+    pub fn fork(&self) -> LabRun {
         Self(self.0.clone())
     }
 
-    pub(crate) fn call(&mut self, call: &str) -> Result<String, InputError> {
+    pub fn call(&mut self, call: &str) -> Result<String, InputError> {
         Ok(self.0.call(&parse(call)?)?.to_string())
     }
 }
 
 /// Plays a lesson's runs, and returns their outcomes if they are what the lesson says.
 #[wasm_bindgen(js_name = playLesson)]
-pub(crate) fn play_lesson(text: &str) -> Result<String, InputError> {
+pub fn play_lesson(text: &str) -> Result<String, InputError> {
     let lesson = Lesson::read(text)?;
     let outcomes = lesson.play()?;
     lesson.confirm(&outcomes)?;

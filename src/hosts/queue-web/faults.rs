@@ -28,7 +28,7 @@ extern "C" {
     fn exchange(this: &QueueFault) -> Option<String>;
 }
 
-pub fn rule_of(given: &QueueFault) -> Rule {
+pub(crate) fn rule_of(given: &QueueFault) -> Rule {
     let api = match &*given.api() {
         "connect" => Api::Connect,
         "publish" => Api::Publish,

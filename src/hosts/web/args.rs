@@ -32,12 +32,12 @@ impl From<ArgumentError> for JsValue {
 }
 
 /// A type that can be read from a value of JavaScript.
-pub trait FromJs: Sized {
+pub(crate) trait FromJs: Sized {
     fn from_js(value: &JsValue) -> Result<Self, ArgumentError>;
 }
 
 /// Reads a field of an object. A field that is missing is `undefined`.
-pub fn field<T: FromJs>(object: &JsValue, name: &str) -> Result<T, ArgumentError> {
+pub(crate) fn field<T: FromJs>(object: &JsValue, name: &str) -> Result<T, ArgumentError> {
     let value =
         Reflect::get(object, &name.into()).map_err(|_| ArgumentError::new("not an object"))?;
     T::from_js(&value).map_err(|error| error.at(name))

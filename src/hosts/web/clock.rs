@@ -25,17 +25,17 @@ thread_local! {
 }
 
 /// The monotonic clock: `performance.timeOrigin + performance.now()`.
-pub fn now() -> Instant {
+pub(crate) fn now() -> Instant {
     Instant(now_ms() as u64)
 }
 
 /// The monotonic clock in ms, with fractions as precise as the browser allows.
-pub fn now_ms() -> f64 {
+pub(crate) fn now_ms() -> f64 {
     Clock::origin() + Clock::since_origin()
 }
 
 /// Reads the wall clock, and returns how far it is ahead of `now`.
-pub fn skew() -> Skew {
+pub(crate) fn skew() -> Skew {
     let before = now();
     if let Some(date) = read_wall_clock() {
         SKEW.set(SKEW.get().after_reading(before, date, now()));
@@ -44,7 +44,7 @@ pub fn skew() -> Skew {
 }
 
 /// The date at a time of the monotonic clock, by the last reading of `skew`.
-pub fn date(at: Instant) -> Instant {
+pub(crate) fn date(at: Instant) -> Instant {
     SKEW.get().date(at)
 }
 
@@ -66,6 +66,6 @@ fn read_wall_clock() -> Option<Instant> {
 }
 
 /// A seed for the core's generator.
-pub fn seed() -> u64 {
+pub(crate) fn seed() -> u64 {
     (js_sys::Math::random() * 9_007_199_254_740_992.0) as u64
 }

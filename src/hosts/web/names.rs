@@ -9,7 +9,7 @@ thread_local! {
 }
 
 /// The string of a text that is often needed.
-pub fn name(text: &'static str) -> JsValue {
+pub(crate) fn name(text: &'static str) -> JsValue {
     KNOWN.with_borrow_mut(|known| {
         let at = known
             .iter()

@@ -26,7 +26,7 @@ use tabmq_protocol::records::{Record, RecordHeader};
 const NUMBERS_PER_RECORD: usize = 5;
 
 /// Unpacks a producer's calls.
-pub struct Calls {
+pub(crate) struct Calls {
     reader: Reader,
     names: Vec<TopicName>,
     /// True if more calls wait outside the wasm.
@@ -36,7 +36,7 @@ pub struct Calls {
 }
 
 /// An unpacked call.
-pub struct Call {
+pub(crate) struct Call {
     /// The id that JavaScript gave the call.
     pub id: u64,
     /// How long ago the program made it.
@@ -48,7 +48,7 @@ pub struct Call {
 impl Calls {
     /// `bytes` and `numbers`: as packed by `packed.js`. `names`: the topics, to which the numbers
     /// refer by index.
-    pub fn new(bytes: &Uint8Array, numbers: &Float64Array, names: Vec<TopicName>) -> Calls {
+    pub(crate) fn new(bytes: &Uint8Array, numbers: &Float64Array, names: Vec<TopicName>) -> Calls {
         let mut numbers = numbers.to_vec().into_iter();
         let has_backlog = numbers.next() == Some(1.0);
         let count = numbers.next().unwrap_or_default() as usize;
@@ -67,7 +67,7 @@ impl Calls {
     }
 
     /// The next call. `Some(None)` if the numbers don't match the bytes.
-    pub fn next(&mut self) -> Option<Option<Call>> {
+    pub(crate) fn next(&mut self) -> Option<Option<Call>> {
         let id = self.reader.numbers.next()?;
         Some(self.call(id as u64))
     }
@@ -154,7 +154,7 @@ impl Reader {
 }
 
 /// Packs the records of one partition for `packed.js`.
-pub fn pack(records: &[Record]) -> (Uint8Array, Float64Array) {
+pub(crate) fn pack(records: &[Record]) -> (Uint8Array, Float64Array) {
     let mut writer = Writer {
         bytes: Vec::new(),
         numbers: Vec::with_capacity(records.len() * NUMBERS_PER_RECORD),

@@ -13,7 +13,7 @@ use super::clock;
 const WAIT_MS_MAX: u128 = 60_000;
 
 /// Calls `action` after a delay. `Timeout::forget` would do so too, but never frees the closure.
-pub fn after(delay_ms: u32, action: impl FnOnce() + 'static) {
+pub(crate) fn after(delay_ms: u32, action: impl FnOnce() + 'static) {
     let slot = Rc::new(Cell::new(None));
     let keep_alive = Rc::clone(&slot);
     slot.set(Some(Timeout::new(delay_ms, move || {
@@ -23,14 +23,14 @@ pub fn after(delay_ms: u32, action: impl FnOnce() + 'static) {
 }
 
 /// Calls `tick` at a deadline, or earlier. Dropping the timer cancels it.
-pub struct Timer {
+pub(crate) struct Timer {
     /// The running timeout, and the deadline that it was set for.
     pending: RefCell<Option<(Instant, Timeout)>>,
     tick: Box<dyn Fn()>,
 }
 
 impl Timer {
-    pub fn new<T: 'static>(owner: &Weak<T>, tick: impl Fn(&T) + 'static) -> Rc<Timer> {
+    pub(crate) fn new<T: 'static>(owner: &Weak<T>, tick: impl Fn(&T) + 'static) -> Rc<Timer> {
         let owner = owner.clone();
         let tick = move || {
             if let Some(owner) = owner.upgrade() {
@@ -45,7 +45,7 @@ impl Timer {
 
     /// Sets the deadline. If it is later than the running timeout's, that timeout stays, and its
     /// early tick schedules the next one. That is cheaper than a new timeout in each turn.
-    pub fn schedule(self: &Rc<Self>, deadline: Option<Instant>) {
+    pub(crate) fn schedule(self: &Rc<Self>, deadline: Option<Instant>) {
         let mut pending = self.pending.borrow_mut();
         let fires_in_time =
             |(at, _): &(Instant, Timeout)| deadline.is_none_or(|deadline| *at <= deadline);
@@ -65,7 +65,7 @@ impl Timer {
         });
     }
 
-    pub fn cancel(&self) {
+    pub(crate) fn cancel(&self) {
         self.pending.take();
     }
 }

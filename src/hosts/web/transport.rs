@@ -23,7 +23,7 @@ const TRANSFER_BYTES: u32 = 2048;
 
 /// The faults that the page has set for one direction of a link.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct LinkFaults {
+pub(crate) struct LinkFaults {
     /// All frames are lost without an error.
     pub cut: bool,
     /// Each frame arrives this much later.
@@ -33,7 +33,7 @@ pub struct LinkFaults {
 }
 
 /// This broker's end of the link to another.
-pub struct PeerLink {
+pub(crate) struct PeerLink {
     port: MessagePort,
     faults: Cell<LinkFaults>,
     /// Delayed frames, in order.
@@ -47,7 +47,7 @@ pub struct PeerLink {
 impl PeerLink {
     /// Opens a link on a port. Each frame that arrives goes to `receive(lane, is_response, frame)`.
     /// `idle_changed` is called when the peer says whether it is idle.
-    pub fn open(
+    pub(crate) fn open(
         port: MessagePort,
         receive: impl Fn(Lane, bool, Bytes) + 'static,
         idle_changed: impl Fn() + 'static,
@@ -75,12 +75,12 @@ impl PeerLink {
     }
 
     /// Sets the faults for frames that this end sends.
-    pub fn set_faults(&self, faults: LinkFaults) {
+    pub(crate) fn set_faults(&self, faults: LinkFaults) {
         self.faults.set(faults);
     }
 
     /// True if frames that this end sends have no faults.
-    pub fn is_sound(&self) -> bool {
+    pub(crate) fn is_sound(&self) -> bool {
         let LinkFaults {
             cut,
             delay_ms,
@@ -89,19 +89,19 @@ impl PeerLink {
         !cut && delay_ms == 0 && loss_ratio == 0.0
     }
 
-    pub fn tell_idle(&self, is_idle: bool) {
+    pub(crate) fn tell_idle(&self, is_idle: bool) {
         if self.reported_idle.replace(is_idle) != is_idle {
             // Cannot fail: a boolean can be cloned.
             let _ = self.port.post_message(&is_idle.into());
         }
     }
 
-    pub fn is_peer_idle(&self) -> bool {
+    pub(crate) fn is_peer_idle(&self) -> bool {
         self.is_peer_idle.get()
     }
 
     /// Sends a frame, subject to the faults.
-    pub fn send(self: &Rc<Self>, lane: Lane, is_response: bool, frame: &[u8]) {
+    pub(crate) fn send(self: &Rc<Self>, lane: Lane, is_response: bool, frame: &[u8]) {
         let faults = self.faults.get();
         if faults.cut || (faults.loss_ratio > 0.0 && js_sys::Math::random() < faults.loss_ratio) {
             return;
@@ -130,7 +130,7 @@ impl PeerLink {
     }
 
     /// Closes this end.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.port.set_onmessage(None);
         self.port.close();
     }

@@ -44,7 +44,7 @@ impl BrokerHost {
 
 /// The open connections, by their numbers in `Conn::Client`.
 #[derive(Default)]
-pub struct Clients {
+pub(crate) struct Clients {
     ports: RefCell<SortedMap<u64, ClientPort>>,
     last_number: Cell<u64>,
     /// Clients that get a report of the bytes read as soon as their requests are served.
@@ -75,7 +75,7 @@ impl Drop for ClientPort {
 
 impl Clients {
     /// Adds a connection. Its messages go to `receive`, with its number.
-    pub fn open(
+    pub(crate) fn open(
         &self,
         port: MessagePort,
         host: String,
@@ -104,7 +104,7 @@ impl Clients {
     }
 
     /// The connections of a tab or worker, and those of the tab's workers.
-    pub fn of_host(&self, host: &str) -> Vec<u64> {
+    pub(crate) fn of_host(&self, host: &str) -> Vec<u64> {
         let is_on_host = |client: &ClientPort| {
             client
                 .host
@@ -121,7 +121,7 @@ impl Clients {
 
     /// Turns a client's message into the broker's input. `None` if it closes a connection that is
     /// closed already.
-    pub fn receive(&self, number: u64, data: &JsValue) -> Option<Input> {
+    pub(crate) fn receive(&self, number: u64, data: &JsValue) -> Option<Input> {
         let view = data
             .dyn_ref::<ArrayBuffer>()
             .map(|buffer| Uint8Array::new(buffer));
@@ -159,7 +159,7 @@ impl Clients {
 
     /// Posts a response. For a client that does not report, returns a `Taken` on its behalf once
     /// half the send buffer has been posted.
-    pub fn send(&self, number: u64, bytes: &[u8]) -> Option<Input> {
+    pub(crate) fn send(&self, number: u64, bytes: &[u8]) -> Option<Input> {
         let ports = self.ports.borrow();
         let client = ports.get(&number)?;
         post_frame(&client.port, bytes);
@@ -176,7 +176,7 @@ impl Clients {
 
     /// Reports the bytes read to the clients that wait for it, unless the broker `is_behind` with
     /// their requests.
-    pub fn report_read(&self, is_behind: impl Fn(Conn) -> bool) {
+    pub(crate) fn report_read(&self, is_behind: impl Fn(Conn) -> bool) {
         self.to_report.borrow_mut().retain(|number| {
             let is_behind = is_behind(Conn::Client(*number));
             if !is_behind
@@ -190,7 +190,7 @@ impl Clients {
         });
     }
 
-    pub fn close(&self, number: u64) {
+    pub(crate) fn close(&self, number: u64) {
         if let Some(client) = self.remove(number) {
             let _ = client.port.post_message(&JsValue::NULL);
             client.port.close();

@@ -9,13 +9,13 @@ use super::page::Page;
 
 /// Tells the page of the topics that the broker creates automatically.
 #[derive(Default)]
-pub struct CreationReport {
+pub(crate) struct CreationReport {
     /// The topics that the broker was creating after the last turn.
     known: RefCell<Vec<TopicName>>,
 }
 
 impl CreationReport {
-    pub fn follow(&self, broker: &Broker, page: &Page) {
+    pub(crate) fn follow(&self, broker: &Broker, page: &Page) {
         let mut known = self.known.borrow_mut();
         if broker.auto_creating().eq(known.iter()) {
             return;

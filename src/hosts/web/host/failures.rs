@@ -20,7 +20,7 @@ const STALL_SECONDS: u32 = 5;
 /// The health of the storage, judged by the results of its operations. A full storage does not
 /// count as failing.
 #[derive(Clone, Copy, Default)]
-pub struct StorageHealth {
+pub(crate) struct StorageHealth {
     is_failing: bool,
     failed_since_check: bool,
     succeeded_since_failure: bool,

@@ -57,7 +57,7 @@ pub fn use_faults(faults: BrokerFaults) {
     FAULTS.set(Some(faults));
 }
 
-pub const RULES: FaultRules = FaultRules {
+pub(crate) const RULES: FaultRules = FaultRules {
     pending: |api| {
         let rules = FAULTS.with_borrow(|faults| faults.as_ref()?.pending(api as i16));
         rules.iter().flatten().map(rule_of).collect()

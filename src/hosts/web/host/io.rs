@@ -38,7 +38,7 @@ type Results = Vec<(IoId, IoResult)>;
 
 /// The work that waits for the storage.
 #[derive(Default)]
-pub struct IoQueue {
+pub(crate) struct IoQueue {
     scheduler: RefCell<Scheduler>,
     /// True while the task runs that writes and tidies up.
     is_writing: Cell<bool>,
@@ -66,12 +66,12 @@ enum Activity {
 }
 
 impl IoQueue {
-    pub fn push(&self, io: IoId, op: IoOp) {
+    pub(crate) fn push(&self, io: IoId, op: IoOp) {
         self.scheduler.borrow_mut().push(io, op);
         self.activity.set(Activity::Busy);
     }
 
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.is_writing.get() || self.scheduler.borrow().is_reading()
     }
 }

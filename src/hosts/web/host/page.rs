@@ -28,14 +28,14 @@ thread_local! {
 }
 
 /// The page, as a broker's worker reaches it.
-pub struct Page {
+pub(crate) struct Page {
     /// `post(message)` sends a message to the page.
     post: Function,
     events: RefCell<EventBuffer>,
 }
 
 /// Why a broker must not use its storage any more.
-pub enum Fence {
+pub(crate) enum Fence {
     /// The database has been taken over by another tab, or by a restarted worker of this broker.
     OtherOwner,
     /// The browser has deleted the database.
@@ -43,7 +43,7 @@ pub enum Fence {
 }
 
 impl Page {
-    pub fn new(post: Function) -> Page {
+    pub(crate) fn new(post: Function) -> Page {
         Page {
             post,
             events: RefCell::default(),
@@ -51,18 +51,18 @@ impl Page {
     }
 
     /// Keeps an event until the next `flush_events`.
-    pub fn push_event(&self, now: Instant, event: ClusterEvent) {
+    pub(crate) fn push_event(&self, now: Instant, event: ClusterEvent) {
         self.events.borrow_mut().push(now, event);
     }
 
     /// True once for the events that are kept: the caller must then schedule `flush_due_events`.
-    pub fn begin_flush(&self) -> bool {
+    pub(crate) fn begin_flush(&self) -> bool {
         let mut events = self.events.borrow_mut();
         !events.events.is_empty() && !std::mem::replace(&mut events.scheduled, true)
     }
 
     /// Sends the events, unless all are frequent and have to wait.
-    pub fn flush_due_events(&self, now: Instant) {
+    pub(crate) fn flush_due_events(&self, now: Instant) {
         let mut buffer = self.events.borrow_mut();
         buffer.scheduled = false;
         if buffer.has_discrete || now >= buffer.paused_until {
@@ -74,7 +74,7 @@ impl Page {
         }
     }
 
-    pub fn flush_events(&self) {
+    pub(crate) fn flush_events(&self) {
         let events = self.events.borrow_mut().take();
         let list = Array::new();
         for BufferedEvent { at, event } in events {
@@ -125,7 +125,7 @@ impl Page {
         );
     }
 
-    pub fn post_report(&self, kind: &str, report: &impl Serialize) {
+    pub(crate) fn post_report(&self, kind: &str, report: &impl Serialize) {
         // Reports, like events, are plain objects.
         let plain = serde_wasm_bindgen::Serializer::json_compatible();
         if let Ok(report) = report.serialize(&plain) {
@@ -150,7 +150,7 @@ impl Page {
         self.post(&message);
     }
 
-    pub fn post_type(&self, kind: &str) {
+    pub(crate) fn post_type(&self, kind: &str) {
         self.post(&message(kind));
     }
 
@@ -167,7 +167,7 @@ fn message(kind: &str) -> JsValue {
 }
 
 /// A panic (a broken invariant) ends this broker. Reports its message to the page.
-pub fn report_panics(post: Function) {
+pub(crate) fn report_panics(post: Function) {
     PAGE.set(Some(post));
     std::panic::set_hook(Box::new(|info| {
         let message = message("crashed");

@@ -25,14 +25,14 @@ impl BrokerHost {
 
 /// Tells the page once of each tab or worker that has an open transaction.
 #[derive(Default)]
-pub struct HostReport {
+pub(crate) struct HostReport {
     reported: RefCell<SortedSet<String>>,
 }
 
 impl HostReport {
     /// Reports the producer's host if `event` shows an open transaction. A coordinator also emits
     /// that event for each transaction that it has loaded.
-    pub fn follow(&self, event: &ClusterEvent, broker: &Broker, page: &Page) {
+    pub(crate) fn follow(&self, event: &ClusterEvent, broker: &Broker, page: &Page) {
         if let ClusterEvent::TransactionState {
             id,
             state: "Ongoing",

@@ -36,7 +36,7 @@ thread_local! {
 }
 
 /// The storage backend of one broker.
-pub enum Store {
+pub(crate) enum Store {
     Memory(Rc<RefCell<BoundedMemory>>),
     Folder(Box<RefCell<Folder>>),
     IndexedDb(Box<IndexedDb>),
@@ -45,7 +45,7 @@ pub enum Store {
 impl Store {
     /// Opens the `database` or the `files` of a broker's config, or else the memory, up to
     /// `memoryBytes`.
-    pub async fn of_config(
+    pub(crate) async fn of_config(
         config: &JsValue,
         reserve: Option<Reserve>,
     ) -> Result<(Store, Opened), Coded> {
@@ -111,13 +111,13 @@ impl Store {
         Ok((store, opened))
     }
 
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         if let Store::IndexedDb(db) = self {
             db.close();
         }
     }
 
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         match self {
             Store::Memory(memory) => memory.borrow().is_full(),
             Store::Folder(folder) => folder.borrow().is_full(),
@@ -127,7 +127,7 @@ impl Store {
 
     /// What is full, and the remedy. `None` for a browser's quota, for which the page has its own
     /// message.
-    pub fn why_full(&self) -> Option<String> {
+    pub(crate) fn why_full(&self) -> Option<String> {
         match self {
             Store::Memory(memory) => Some(format!(
                 "The broker's memory is full: it keeps at most {} MiB of records (memoryBytes). Acknowledge or purge messages, delete topics or records, or store them on the disk (dataDir in Node).",
@@ -141,7 +141,7 @@ impl Store {
         }
     }
 
-    pub fn expects_room(&self) -> bool {
+    pub(crate) fn expects_room(&self) -> bool {
         match self {
             Store::IndexedDb(db) => db.expects_room(),
             // These storages can check for free space at almost no cost, so it is always worth a
@@ -150,7 +150,7 @@ impl Store {
         }
     }
 
-    pub async fn look_for_room(&self) {
+    pub(crate) async fn look_for_room(&self) {
         match self {
             Store::Memory(memory) => memory.borrow_mut().look_for_room(),
             Store::Folder(folder) => folder.borrow_mut().look_for_room(),
@@ -158,7 +158,7 @@ impl Store {
         }
     }
 
-    pub fn is_lost(&self) -> bool {
+    pub(crate) fn is_lost(&self) -> bool {
         matches!(self, Store::IndexedDb(db) if db.is_lost())
     }
 }
@@ -182,7 +182,7 @@ impl Storage for Store {
 }
 
 /// `navigator.storage.estimate()`: quota and usage in bytes.
-pub async fn storage_estimate() -> Result<(f64, f64), JsValue> {
+pub(crate) async fn storage_estimate() -> Result<(f64, f64), JsValue> {
     let get = |of: &JsValue, name: &str| Reflect::get(of, &name.into());
     let storage = get(&get(&js_sys::global(), "navigator")?, "storage")?;
     let estimate: Function = get(&storage, "estimate")?.dyn_into()?;

@@ -66,14 +66,14 @@ struct Call {
 
 /// The calls of `trim_logs` that wait for replication or for storage.
 #[derive(Default)]
-pub struct PendingTrims {
+pub(crate) struct PendingTrims {
     calls: RefCell<Vec<Call>>,
 }
 
 impl PendingTrims {
     /// Continues the pending trims, and reports the calls that have finished. Call it after each
     /// input of the broker.
-    pub fn advance(&self, broker: &mut Broker, now: Instant) {
+    pub(crate) fn advance(&self, broker: &mut Broker, now: Instant) {
         self.calls.borrow_mut().retain_mut(|call| {
             broker.trim_logs(now, &mut call.trims);
             if call.trims.is_empty() {

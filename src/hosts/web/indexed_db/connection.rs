@@ -34,10 +34,10 @@ use super::webkit::keeps_what_workers_leave;
 use crate::names::name;
 
 /// Maximum number of attempts for a transaction whose connection the browser closes.
-pub const ATTEMPTS_MAX: usize = 3;
+pub(crate) const ATTEMPTS_MAX: usize = 3;
 
 /// A connection to one IndexedDB database, which reopens it if the browser has closed it.
-pub struct Connection {
+pub(crate) struct Connection {
     pub name: String,
     /// True if `commit` may be called before the browser has begun the transaction: see `webkit`.
     commits_early: bool,
@@ -61,7 +61,7 @@ impl Drop for OpenDatabase {
 
 /// The kind of a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Mode {
+pub(crate) enum Mode {
     /// Only reads.
     Read,
     /// Only reads, and succeeds even if some requests fail.
@@ -84,7 +84,7 @@ pub enum Mode {
 impl Connection {
     /// Opens the database `name`. Creates it if it does not exist, migrates an older version,
     /// refuses a newer one.
-    pub async fn open(name: &str) -> Result<Connection, IoError> {
+    pub(crate) async fn open(name: &str) -> Result<Connection, IoError> {
         let open = open(name, true).await?;
         let commits_early = !keeps_what_workers_leave();
         Ok(Connection {
@@ -98,7 +98,7 @@ impl Connection {
     /// Makes `requests` in one transaction on `stores`, waits until it is complete, and returns the
     /// result of `requests`. After an error the transaction had no effect, unless the browser
     /// closed the connection at every attempt. Then its effect is unknown.
-    pub async fn transact<T>(
+    pub(crate) async fn transact<T>(
         &self,
         stores: &[&'static str],
         mode: Mode,
@@ -128,7 +128,7 @@ impl Connection {
 
     /// Makes the browser count again what is stored, with a transaction that deletes nothing. The
     /// quota never refuses that.
-    pub async fn recount(&self) {
+    pub(crate) async fn recount(&self) {
         let mode = Mode::Write { strict: false };
         let Some(transaction) = self.begin(&[META], mode) else {
             return;
@@ -140,7 +140,7 @@ impl Connection {
     }
 
     /// Closes the connection.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.open.take();
     }
 
@@ -280,7 +280,7 @@ fn begin(db: &IdbDatabase, stores: &[&'static str], mode: Mode) -> Result<IdbTra
 }
 
 /// Like `object_store`, for the requests of each write.
-pub fn store_in(
+pub(crate) fn store_in(
     transaction: &IdbTransaction,
     store: &'static str,
 ) -> Result<IdbObjectStore, JsValue> {
@@ -441,7 +441,7 @@ pub(super) fn io_error_from_dom(error: Option<DomException>) -> IoError {
 }
 
 /// Converts an exception to an `IoError`.
-pub fn thrown(error: &JsValue) -> IoError {
+pub(crate) fn thrown(error: &JsValue) -> IoError {
     match error.dyn_ref::<DomException>() {
         Some(error) => named(&error.name(), &error.message()),
         None => IoError::Other(format!("{error:?}")),

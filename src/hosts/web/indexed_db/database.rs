@@ -28,7 +28,7 @@ use super::unreadable::Unreadable;
 const LISTED_KEYS_EACH: u32 = 4;
 
 /// The object stores of one broker's database.
-pub struct Stores {
+pub(crate) struct Stores {
     pub connection: Connection,
     /// `None` if the database was opened without an owner. Then nobody can take it over.
     pub turns: Option<Turns>,
@@ -40,7 +40,7 @@ pub struct Stores {
 }
 
 impl Stores {
-    pub fn new(connection: Connection) -> Stores {
+    pub(crate) fn new(connection: Connection) -> Stores {
         Stores {
             connection,
             turns: None,
@@ -53,7 +53,7 @@ impl Stores {
 
     /// All small values and segment rows. Uses bulk requests, because a cursor needs a round trip
     /// for each.
-    pub async fn inventory(&self) -> Result<Inventory, IoError> {
+    pub(crate) async fn inventory(&self) -> Result<Inventory, IoError> {
         let requests = |transaction: &IdbTransaction| {
             let all = |name| Listing::of(&transaction.object_store(name)?, &JsValue::UNDEFINED, 0);
             Ok([all(META)?, all(SEGMENTS)?])
@@ -97,7 +97,10 @@ impl Stores {
 
     /// Adds the logs that have chunks, but have lost their only segment row. Otherwise they would
     /// begin anew, and overwrite these chunks.
-    pub async fn add_logs_without_rows(&self, inventory: &mut Inventory) -> Result<(), IoError> {
+    pub(crate) async fn add_logs_without_rows(
+        &self,
+        inventory: &mut Inventory,
+    ) -> Result<(), IoError> {
         // One listing covers many small logs. After its end, each gap between two known logs takes
         // a request.
         let limit = LISTED_KEYS_EACH * (inventory.rows.len() as u32 + 1);
@@ -254,7 +257,7 @@ impl Database for Stores {
 
 /// A view of the stores in which a read fails if one of its values is unreadable. Work that
 /// replaces the rows that it has read needs this, or it would make the loss permanent.
-pub struct StrictStores<'a>(pub &'a Stores);
+pub(crate) struct StrictStores<'a>(pub &'a Stores);
 
 impl Database for StrictStores<'_> {
     async fn commit(&self, commit: &Commit) -> Result<(), IoError> {

@@ -17,7 +17,7 @@ pub fn on_garbage(listener: Function) {
     LISTENER.with(|cell| drop(cell.set(listener)));
 }
 
-pub fn count(bytes: usize) {
+pub(crate) fn count(bytes: usize) {
     LISTENER.with(|cell| {
         drop(
             cell.get()

@@ -34,15 +34,15 @@ const NUMBERS_SKIPPED: i64 = 1000;
 
 /// The inline entries of this opening, oldest first.
 #[derive(Default)]
-pub struct Inline(RefCell<Vec<Chunk>>);
+pub(crate) struct Inline(RefCell<Vec<Chunk>>);
 
 impl Inline {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.borrow().is_empty()
     }
 
     /// The entry of a commit that has nothing else, if it may be inline.
-    pub fn entry_of<'a>(&self, commit: &'a Commit) -> Option<&'a Chunk> {
+    pub(crate) fn entry_of<'a>(&self, commit: &'a Commit) -> Option<&'a Chunk> {
         let ([change], []) = (&commit.changes[..], &commit.meta[..]) else {
             return None;
         };
@@ -54,29 +54,29 @@ impl Inline {
     }
 
     /// Call this when an entry is committed inline.
-    pub fn push(&self, entry: &Chunk) {
+    pub(crate) fn push(&self, entry: &Chunk) {
         self.0.borrow_mut().push(entry.clone());
     }
 
     /// Puts all entries into the write-ahead log's store. Call `clear` when that is committed.
-    pub fn put(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
+    pub(crate) fn put(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
         put_bundle(transaction, &self.0.borrow())
     }
 
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.0.borrow_mut().clear();
     }
 }
 
 /// The requests for the inline entries of the previous opening.
-pub struct InheritedEntries {
+pub(crate) struct InheritedEntries {
     values: IdbRequest,
     last_row: IdbRequest,
 }
 
 impl InheritedEntries {
     /// `turns`: the range of all turns in the store `meta`.
-    pub fn ask(meta: &IdbObjectStore, turns: &JsValue) -> Result<InheritedEntries, JsValue> {
+    pub(crate) fn ask(meta: &IdbObjectStore, turns: &JsValue) -> Result<InheritedEntries, JsValue> {
         let wal = store_in(&meta.transaction(), JOURNAL)?;
         Ok(InheritedEntries {
             values: meta.get_all_with_key(turns)?,
@@ -89,7 +89,7 @@ impl InheritedEntries {
 
     /// Puts the inherited entries into the write-ahead log's store, once the requests have their
     /// results.
-    pub fn put(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
+    pub(crate) fn put(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
         let cursor = self.last_row.result()?;
         let last = if cursor.is_null() {
             None

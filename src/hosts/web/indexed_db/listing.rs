@@ -28,7 +28,7 @@ extern "C" {
 }
 
 /// The requests for some rows.
-pub enum Listing {
+pub(crate) enum Listing {
     Records(IdbRequest),
     KeysAndValues(IdbRequest, IdbRequest),
 }
@@ -36,7 +36,11 @@ pub enum Listing {
 impl Listing {
     /// Asks for the first `count` rows in `range`. A count of 0 and an undefined range are no
     /// limits.
-    pub fn of(store: &IdbObjectStore, range: &JsValue, count: u32) -> Result<Listing, JsValue> {
+    pub(crate) fn of(
+        store: &IdbObjectStore,
+        range: &JsValue,
+        count: u32,
+    ) -> Result<Listing, JsValue> {
         let newer: &Store = store.unchecked_ref();
         if newer.method().is_undefined() {
             let keys = store.get_all_keys_with_key_and_limit(range, count)?;
@@ -55,7 +59,7 @@ impl Listing {
     }
 
     /// The keys and the values, once the transaction has ended.
-    pub fn lists(&self) -> Result<(Array, Array), IoError> {
+    pub(crate) fn lists(&self) -> Result<(Array, Array), IoError> {
         let list = |request: &IdbRequest| {
             request
                 .result()

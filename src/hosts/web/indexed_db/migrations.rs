@@ -11,17 +11,17 @@ use wasm_bindgen::JsValue;
 use web_sys::{IdbDatabase, IdbTransaction};
 
 /// Small values by name.
-pub const META: &str = "meta";
+pub(crate) const META: &str = "meta";
 /// One row per segment, by log and base offset.
-pub const SEGMENTS: &str = "segments";
+pub(crate) const SEGMENTS: &str = "segments";
 /// Runs of whole record batches, by log and base offset.
-pub const CHUNKS: &str = "chunks";
+pub(crate) const CHUNKS: &str = "chunks";
 
 /// The entries of the write-ahead log, with keys like those of chunks.
-pub const JOURNAL: &str = "journal";
+pub(crate) const JOURNAL: &str = "journal";
 
 /// The stores of the current version.
-pub const STORES: [&str; 4] = [META, SEGMENTS, CHUNKS, JOURNAL];
+pub(crate) const STORES: [&str; 4] = [META, SEGMENTS, CHUNKS, JOURNAL];
 
 /// Migrates a database from one version to the next.
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
@@ -30,10 +30,10 @@ type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 const STEPS: [Step; 9] = [to_1, to_2, to_3, to_4, to_5, to_6, to_7, to_8, to_9];
 
 /// The current version.
-pub const VERSION: u32 = STEPS.len() as u32;
+pub(crate) const VERSION: u32 = STEPS.len() as u32;
 
 /// Migrates a database from version `found` (0: a new one) to the current one.
-pub fn migrate(
+pub(crate) fn migrate(
     database: &IdbDatabase,
     transaction: &IdbTransaction,
     found: u32,

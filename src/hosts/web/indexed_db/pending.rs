@@ -16,11 +16,11 @@ struct Call {
 }
 
 /// A call is pending until this is dropped.
-pub struct Pending(u64);
+pub(crate) struct Pending(u64);
 
 impl Pending {
     /// Registers a call. `name` is shown to users if the call stalls.
-    pub fn begin(name: &'static str) -> Pending {
+    pub(crate) fn begin(name: &'static str) -> Pending {
         CALLS.with_borrow_mut(|calls| {
             let number = calls.last().map_or(0, |last| last.number + 1);
             calls.push(Call {
@@ -33,7 +33,7 @@ impl Pending {
     }
 
     /// Counts a tick. Returns the name and the age of the oldest call.
-    pub fn tick() -> Option<(&'static str, u32)> {
+    pub(crate) fn tick() -> Option<(&'static str, u32)> {
         CALLS.with_borrow_mut(|calls| {
             calls.iter_mut().for_each(|call| call.ticks += 1);
             calls.first().map(|call| (call.name, call.ticks))

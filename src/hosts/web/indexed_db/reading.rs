@@ -28,7 +28,7 @@ const PART_BYTES: usize = 192 * 1024;
 /// The mean size of some rows. Storage can't be asked for a number of bytes, so the next rows are
 /// expected to be like these.
 #[derive(Clone, Copy)]
-pub struct RowSize {
+pub(crate) struct RowSize {
     bytes: usize,
     offsets: i64,
     /// The rows of one chunk.
@@ -49,7 +49,7 @@ impl RowSize {
 }
 
 /// The progress of one read. While it `wants_more`, call `ask` in a transaction, then `take`.
-pub struct ChunkRead {
+pub(crate) struct ChunkRead {
     log: LogId,
     from: Offset,
     bytes_max: usize,
@@ -97,7 +97,7 @@ struct Requests {
 
 impl ChunkRead {
     /// `size`: the mean row size of the log, from its last read.
-    pub fn new(
+    pub(crate) fn new(
         Read {
             log,
             from,
@@ -131,7 +131,7 @@ impl ChunkRead {
     }
 
     /// True until the read has `bytes_max` bytes from `from` on, and the row before.
-    pub fn wants_more(&self) -> bool {
+    pub(crate) fn wants_more(&self) -> bool {
         self.floor != FloorChunk::Read || !(self.at_end || self.has_enough())
     }
 
@@ -140,7 +140,7 @@ impl ChunkRead {
     }
 
     /// Makes the next requests in a transaction.
-    pub fn ask(&mut self, transaction: &IdbTransaction) -> Result<(), JsValue> {
+    pub(crate) fn ask(&mut self, transaction: &IdbTransaction) -> Result<(), JsValue> {
         // The requests of a transaction that the browser has aborted have no results.
         self.requests = Requests::default();
         let chunks = transaction.object_store(store_of(self.log))?;
@@ -203,7 +203,7 @@ impl ChunkRead {
     }
 
     /// Takes the results of the transaction.
-    pub fn take(&mut self) -> Result<(), IoError> {
+    pub(crate) fn take(&mut self) -> Result<(), IoError> {
         let Requests {
             floor,
             below,
@@ -293,7 +293,7 @@ impl ChunkRead {
     }
 
     /// The mean size of the rows read.
-    pub fn row_size(&self) -> Option<(LogId, RowSize)> {
+    pub(crate) fn row_size(&self) -> Option<(LogId, RowSize)> {
         let bytes = self.bytes.checked_div(self.row_count)?.max(1);
         let offsets = self
             .first_base
@@ -313,7 +313,7 @@ impl ChunkRead {
     }
 
     /// The chunks read.
-    pub fn finish(self) -> Vec<Chunk> {
+    pub(crate) fn finish(self) -> Vec<Chunk> {
         let mut chunks = self.below.finish();
         chunks.extend(self.rows.finish());
         chunks
@@ -324,6 +324,6 @@ fn js(range: Result<rexie::KeyRange, IoError>) -> Result<JsValue, JsValue> {
     range.map(JsValue::from).map_err(|error| text(&error))
 }
 
-pub fn text(error: &IoError) -> JsValue {
+pub(crate) fn text(error: &IoError) -> JsValue {
     JsValue::from_str(&format!("{error:?}"))
 }

@@ -65,7 +65,7 @@ pub(super) struct Reclaiming {
 
 impl Reclaiming {
     /// Remembers the deletions among these operations; true when there are some.
-    pub fn remember<'a>(&self, ops: impl Iterator<Item = &'a IoOp>) -> bool {
+    pub(crate) fn remember<'a>(&self, ops: impl Iterator<Item = &'a IoOp>) -> bool {
         let mut deletes = false;
         for op in ops {
             let frees = matches!(op, IoOp::DeleteLog { .. } | IoOp::DeleteBefore { .. })
@@ -79,7 +79,7 @@ impl Reclaiming {
     }
 
     /// Remembers that rows of this log were deleted.
-    pub fn remember_log(&self, log: LogId) {
+    pub(crate) fn remember_log(&self, log: LogId) {
         let mut logs = self.logs.borrow_mut();
         if logs.len() == LOGS_MAX {
             logs.pop_first();
@@ -91,14 +91,14 @@ impl Reclaiming {
     }
 
     /// Begins to search for deleted rows.
-    pub fn begin_search(&self) {
+    pub(crate) fn begin_search(&self) {
         self.remember_log(ENTRIES);
         self.searches.set(true);
     }
 
     /// Counts a poll for room of a full storage. On a busy machine the steps may have ended before
     /// the browser was done.
-    pub fn note_poll(&self) {
+    pub(crate) fn note_poll(&self) {
         if self.is_under_way() {
             return;
         }
@@ -112,17 +112,17 @@ impl Reclaiming {
     }
 
     /// True if rows were deleted, or a search has begun, since the last call.
-    pub fn take_has_deleted(&self) -> bool {
+    pub(crate) fn take_has_deleted(&self) -> bool {
         self.has_deleted.take()
     }
 
     /// True while another step may free something.
-    pub fn is_under_way(&self) -> bool {
+    pub(crate) fn is_under_way(&self) -> bool {
         self.steps_left.get() > 0
     }
 
     /// Stops reclaiming because there is room. The browser frees the rest in its own time.
-    pub fn end(&self) {
+    pub(crate) fn end(&self) {
         self.steps_left.set(0);
         self.searches.set(false);
         self.polls.set(0);
@@ -130,7 +130,11 @@ impl Reclaiming {
     }
 
     /// Makes the browser free some of the deleted rows' space.
-    pub async fn step(&self, connection: &Connection, database: &str) -> Result<(), IoError> {
+    pub(crate) async fn step(
+        &self,
+        connection: &Connection,
+        database: &str,
+    ) -> Result<(), IoError> {
         self.steps_left.set(self.steps_left.get().saturating_sub(1));
         count_anew(database).await?;
         if self.searches.get() {

@@ -29,7 +29,7 @@ use super::garbage;
 use super::migrations::{CHUNKS, JOURNAL};
 
 /// A chunk up to this size needs no file: it is split, if necessary, into rows below 64 KiB.
-pub const FILELESS_BYTES_MAX: usize = (192 << 10) - 1;
+pub(crate) const FILELESS_BYTES_MAX: usize = (192 << 10) - 1;
 /// The sizes of chunks that are split into pieces.
 const SPLITS: [Split; 2] = [
     Split {
@@ -45,7 +45,7 @@ const SPLITS: [Split; 2] = [
 ];
 const PIECES_MAX: usize = 4;
 /// The largest offset: a JavaScript number is exact up to here.
-pub const OFFSET_MAX: Offset = Offset((1 << 53) - 1);
+pub(crate) const OFFSET_MAX: Offset = Offset((1 << 53) - 1);
 
 /// How the chunks in a range of sizes are split.
 struct Split {
@@ -62,12 +62,12 @@ thread_local! {
 }
 
 /// The store that has the chunks of a log. The write-ahead log (`ENTRIES`) has its own.
-pub fn store_of(log: LogId) -> &'static str {
+pub(crate) fn store_of(log: LogId) -> &'static str {
     if log == ENTRIES { JOURNAL } else { CHUNKS }
 }
 
 /// The key of a whole chunk or a segment's row.
-pub fn key_of(log: LogId, base: Offset) -> JsValue {
+pub(crate) fn key_of(log: LogId, base: Offset) -> JsValue {
     Array::of2(
         &JsValue::from_str(&log.to_string()),
         &JsValue::from_f64(base.0 as f64),
@@ -76,7 +76,7 @@ pub fn key_of(log: LogId, base: Offset) -> JsValue {
 }
 
 /// The log and the base offset in a key.
-pub fn log_key(key: &JsValue) -> Option<(LogId, Offset)> {
+pub(crate) fn log_key(key: &JsValue) -> Option<(LogId, Offset)> {
     let key: &Array = key.dyn_ref()?;
     Some((
         key.get(0).as_string()?.parse().ok()?,
@@ -85,18 +85,18 @@ pub fn log_key(key: &JsValue) -> Option<(LogId, Offset)> {
 }
 
 /// True for the key of a piece of a chunk.
-pub fn is_piece(key: &JsValue) -> bool {
+pub(crate) fn is_piece(key: &JsValue) -> bool {
     key.dyn_ref::<Array>().is_some_and(|key| key.length() > 2)
 }
 
 /// The keys of a log from offset `from` (inclusive) to `to` (exclusive).
-pub fn span(log: LogId, from: Offset, to: Offset) -> Result<KeyRange, IoError> {
+pub(crate) fn span(log: LogId, from: Offset, to: Offset) -> Result<KeyRange, IoError> {
     key_range(&key_of(log, from), false, &key_of(log, to), true)
 }
 
 /// The key range of a log's next page. It starts after `last` if that is given, and otherwise at
 /// `from`. It ends before `until`, and never ends within a chunk's pieces.
-pub fn page(
+pub(crate) fn page(
     log: LogId,
     from: Offset,
     last: Option<&JsValue>,
@@ -112,7 +112,7 @@ pub fn page(
 }
 
 /// The keys of the logs whose ids, as strings, sort between `after` and `before`.
-pub fn between_logs(after: &str, before: &str) -> Result<KeyRange, IoError> {
+pub(crate) fn between_logs(after: &str, before: &str) -> Result<KeyRange, IoError> {
     key_range(
         &Array::of2(&after.into(), &f64::MAX.into()),
         true,
@@ -131,7 +131,7 @@ fn key_range(
 }
 
 /// Converts bytes to a value for IndexedDB.
-pub fn value_of(bytes: &[u8]) -> JsValue {
+pub(crate) fn value_of(bytes: &[u8]) -> JsValue {
     // Count the JavaScript memory that awaits collection: this copy, and the frame in which the
     // bytes arrived.
     garbage::count(2 * bytes.len());
@@ -140,7 +140,7 @@ pub fn value_of(bytes: &[u8]) -> JsValue {
 }
 
 /// Converts a value from IndexedDB to bytes.
-pub fn bytes_of(value: &JsValue) -> Bytes {
+pub(crate) fn bytes_of(value: &JsValue) -> Bytes {
     let bytes = value
         .dyn_ref::<Uint8Array>()
         .map(Uint8Array::to_vec)
@@ -150,7 +150,7 @@ pub fn bytes_of(value: &JsValue) -> Bytes {
 }
 
 /// Puts a chunk's rows.
-pub fn put_rows(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(), JsValue> {
+pub(crate) fn put_rows(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(), JsValue> {
     let chunk_bytes = &chunk.bytes[..];
     let Some(split) = SPLITS
         .iter()
@@ -197,7 +197,7 @@ fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
 /// Assembles chunks from rows, which must come in the order of their keys. A missing or short piece
 /// is padded with zeros, so that the later pieces keep their positions.
 #[derive(Default)]
-pub struct Assembly {
+pub(crate) struct Assembly {
     chunks: Vec<Chunk>,
     open: Option<PartialChunk>,
 }
@@ -210,7 +210,7 @@ struct PartialChunk {
 
 impl Assembly {
     /// Adds the next row.
-    pub fn add(&mut self, key: &JsValue, value: &JsValue) {
+    pub(crate) fn add(&mut self, key: &JsValue, value: &JsValue) {
         let Some((_, base)) = log_key(key) else {
             return;
         };
@@ -270,17 +270,17 @@ impl Assembly {
     }
 
     /// True if the last chunk lacks pieces.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.open.is_some()
     }
 
     /// Number of complete chunks.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.chunks.len()
     }
 
     /// The chunks, when there are no more rows.
-    pub fn finish(mut self) -> Vec<Chunk> {
+    pub(crate) fn finish(mut self) -> Vec<Chunk> {
         self.close();
         self.chunks
     }

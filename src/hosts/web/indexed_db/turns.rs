@@ -47,7 +47,7 @@ const TIDY_EVERY: f64 = 64.0;
 const ROWS_MAX: usize = 1000;
 
 /// The turns of one opening of the database.
-pub struct Turns {
+pub(crate) struct Turns {
     epoch: f64,
     life: f64,
     /// The turn that the next transaction takes.
@@ -77,7 +77,7 @@ struct Turn {
 impl Turns {
     /// Takes over the database from its previous owner. Fails if the database has an owner with a
     /// higher epoch.
-    pub async fn begin(connection: &Connection, epoch: f64) -> Result<Turns, IoError> {
+    pub(crate) async fn begin(connection: &Connection, epoch: f64) -> Result<Turns, IoError> {
         let inherited: Rc<Cell<Option<InheritedEntries>>> = Rc::default();
         let asked = Rc::clone(&inherited);
         let ask = |store: &IdbObjectStore| {
@@ -126,7 +126,7 @@ impl Turns {
     }
 
     /// The mode of a transaction that takes a turn.
-    pub fn mode(&self, strict: bool) -> Mode {
+    pub(crate) fn mode(&self, strict: bool) -> Mode {
         if self.prompt {
             Mode::Write { strict }
         } else {
@@ -135,13 +135,13 @@ impl Turns {
     }
 
     /// True once another owner has taken over the database.
-    pub fn are_lost(&self) -> bool {
+    pub(crate) fn are_lost(&self) -> bool {
         self.lost.get()
     }
 
     /// Prepares a transaction: finds the next turn if it is unknown, and fails if this owner is
     /// fenced.
-    pub async fn prepare(&self, connection: &Connection) -> Result<(), IoError> {
+    pub(crate) async fn prepare(&self, connection: &Connection) -> Result<(), IoError> {
         if self.unsure.get() {
             self.next.set(self.last(connection).await? + 1.0);
             self.unsure.set(false);
@@ -150,12 +150,12 @@ impl Turns {
     }
 
     /// True if the next transaction must delete the rows of the earlier turns.
-    pub fn need_tidying(&self) -> bool {
+    pub(crate) fn need_tidying(&self) -> bool {
         self.has_failed.get() || self.next.get() - self.kept.get() >= TIDY_EVERY
     }
 
     /// Takes the next turn as part of a transaction, by adding its row with `value`.
-    pub fn take(
+    pub(crate) fn take(
         &self,
         transaction: &IdbTransaction,
         value: &JsValue,
@@ -178,7 +178,7 @@ impl Turns {
 
     /// Call this after a transaction with its result. Returns the actual result, which may be a
     /// success after an error.
-    pub async fn taken(
+    pub(crate) async fn taken(
         &self,
         connection: &Connection,
         outcome: Result<(), IoError>,

@@ -46,7 +46,7 @@ const PROBE_BYTES: usize = 1280 << 10;
 
 /// What is known of a database's unreadable values.
 #[derive(Default)]
-pub struct Unreadable {
+pub(crate) struct Unreadable {
     /// By store and key.
     suspects: RefCell<SortedMap<String, Suspect>>,
     /// Set while the broker opens: the time that counts for a new suspect. Then a read waits
@@ -66,13 +66,13 @@ struct Suspect {
 impl Unreadable {
     /// Makes reads wait instead of failing, because nobody would repeat the reads that open the
     /// logs.
-    pub fn begin_opening(&self) {
+    pub(crate) fn begin_opening(&self) {
         self.opening.set(Some(0.0));
     }
 
     /// Keeps the logs from taking a lost value at their end for a torn write, which they would
     /// delete without reporting a loss.
-    pub fn end_opening(&self, opened: &mut Opened) {
+    pub(crate) fn end_opening(&self, opened: &mut Opened) {
         self.opening.set(None);
         for (log, end) in self.stored_ends.take() {
             if let Some(opening) = opened.logs.get_mut(&log) {
@@ -82,7 +82,7 @@ impl Unreadable {
     }
 
     /// The keys and the values of a whole store.
-    pub async fn all(
+    pub(crate) async fn all(
         &self,
         connection: &Connection,
         store: &'static str,
@@ -102,7 +102,11 @@ impl Unreadable {
     }
 
     /// As `Database::read`.
-    pub async fn read(&self, connection: &Connection, read: Read) -> Result<Vec<Chunk>, IoError> {
+    pub(crate) async fn read(
+        &self,
+        connection: &Connection,
+        read: Read,
+    ) -> Result<Vec<Chunk>, IoError> {
         let store = store_of(read.log);
         let first = floor(connection, read).await?;
         let mut chunks = Assembly::default();

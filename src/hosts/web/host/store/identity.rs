@@ -15,7 +15,7 @@ const KEY: &str = "identity";
 
 /// Fails if the folder is another broker's. Returns the write that marks a folder without an
 /// identity as this broker's.
-pub fn check(config: &JsValue, opened: &Opened) -> Result<Option<IoOp>, IoError> {
+pub(crate) fn check(config: &JsValue, opened: &Opened) -> Result<Option<IoOp>, IoError> {
     let broker: i32 = field(config, "nodeId").unwrap_or_default();
     let cluster: String = field(config, "clusterId").unwrap_or_default();
     let identity = format!("broker {broker} of cluster {cluster}");

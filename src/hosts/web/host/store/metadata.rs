@@ -10,14 +10,14 @@ use tabmq_log::io::Chunk;
 
 /// The bytes of the metadata log and of its snapshot.
 #[derive(Default)]
-pub struct StoredMetadata {
+pub(crate) struct StoredMetadata {
     log: Vec<Bytes>,
     /// The snapshot is kept in one piece, since its chunks may end within a record.
     snapshot: Vec<u8>,
 }
 
 impl StoredMetadata {
-    pub fn note(&mut self, log: LogId, chunks: &[Chunk]) {
+    pub(crate) fn note(&mut self, log: LogId, chunks: &[Chunk]) {
         match log {
             LogId::METADATA => self
                 .log
@@ -31,7 +31,7 @@ impl StoredMetadata {
 
     /// True if the log has a fault, or if the id of a stored topic occurs nowhere in the metadata.
     /// Only the second check can show that the log's last rows are lost.
-    pub fn is_damaged(&self, opened: &Opened) -> bool {
+    pub(crate) fn is_damaged(&self, opened: &Opened) -> bool {
         let topics = opened
             .logs
             .iter()
