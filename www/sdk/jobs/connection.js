@@ -1,7 +1,7 @@
 // A connection to the queue server that outlasts its restarts: it connects again, and repeats the unanswered calls.
 import { PortStream } from '../amqp/index.js'
 import { messageOf } from '../base/index.js'
-import { FRAME_VERSION, frameReader, headOf } from './frames.js'
+import { frameReader, headOf } from './frames.js'
 import { Handover } from './handover.js'
 
 /** Further calls wait while the unanswered ones have this many bytes, so that few files are in memory. */
@@ -206,7 +206,7 @@ export class Connection {
 
     const currentPause = this.#lastPause?.resets === this.#resets ? this.#lastPause : undefined
     const pause = currentPause && { ...currentPause.pause, leftMs: Math.max(0, currentPause.until - Date.now()) }
-    stream.write(headOf({ op: 'open', version: FRAME_VERSION, pause, ...this.#hello() }, 0))
+    stream.write(headOf({ op: 'open', pause, ...this.#hello() }, 0))
   }
 
   /** @param {import('./frames.js').Response} response */

@@ -1,8 +1,6 @@
 // Encodes the requests and decodes the responses of the jobs' protocol. src/queues/server/jobs/frame.rs is the server's
 // side.
 
-/** A server refuses any other version, which happens only if jobs.js and its wasm file are of different releases. */
-export const FRAME_VERSION = 3
 const LENGTHS_BYTES = 8
 
 /**
@@ -10,7 +8,6 @@ const LENGTHS_BYTES = 8
  * @typedef {object} Request
  * @property {string} op
  * @property {number} [call]
- * @property {number} [version]
  * @property {string} [name]
  * @property {string} [id]
  * @property {string[]} [ids]
