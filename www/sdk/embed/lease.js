@@ -20,7 +20,7 @@ import {
 export function checkCluster(cluster) {
   const link = Object(cluster)[DEVTOOLS_LINK]?.()
   if (!link) throw new TabmqOptionError('cluster', 'must be the result of await createCluster() or await joinCluster()')
-  if (Object(cluster)[QUEUE_LINK].version !== PACKAGE_VERSION)
+  if (Object(link.cluster)[QUEUE_LINK].version !== PACKAGE_VERSION)
     throw new TabmqOptionError('cluster', otherScript('devtools.js'))
   link.cluster.closed.throwIfAborted()
   return link
