@@ -183,11 +183,12 @@ impl Broker {
         }
 
         let client_id = client.map(|client| client.client_id);
-        let moment = ControllerRequestContext {
+        let context = ControllerRequestContext {
             now,
             log_end: self.quorum.log_end_offset(),
             version,
             client_id,
+            user: self.user_of(token),
         };
         if let ControllerRequest::BrokerHeartbeat(heartbeat) = &request {
             let broker = BrokerId(heartbeat.broker_id.0);
@@ -195,9 +196,8 @@ impl Broker {
             self.control.propagation.replayed.insert(broker, offset);
         }
 
-        let user = self.user_of(token);
         let must_propagate = waits_for_propagation(&request);
-        let decision = self.control.controller.serve_user(&user, request, moment);
+        let decision = request.serve_by(&mut self.control.controller, context);
         let token = if must_propagate {
             self.after_propagation(token, &decision.records)
         } else {

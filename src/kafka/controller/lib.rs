@@ -38,7 +38,7 @@ use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, LogId, Offset, PartitionIndex, TopicName};
-use tabmq_protocol::Response;
+use tabmq_protocol::{Response, StrBytes};
 use tabmq_sasl::users::ConfiguredUsers;
 
 pub use credential_record::CredentialRecord;
@@ -75,6 +75,8 @@ pub struct ControllerRequestContext {
     pub version: i16,
     /// The client id; `None` for a request of a broker.
     pub client_id: Option<String>,
+    /// The user whose quotas apply.
+    pub user: StrBytes,
 }
 
 /// The controller. Its image includes its decisions at once, so it is ahead of the committed image.

@@ -68,13 +68,12 @@ impl Controller {
     /// the error THROTTLING_QUOTA_EXCEEDED.
     pub(super) fn allowance(
         &self,
-        user: &str,
         asked: &ControllerRequestContext,
         strict_since: i16,
     ) -> Allowance {
         let client_id = asked.client_id.as_deref();
         let bucket =
-            client_id.and_then(|client_id| self.image.quota_of(user, client_id, MUTATIONS));
+            client_id.and_then(|client_id| self.image.quota_of(&asked.user, client_id, MUTATIONS));
         let is_strict = asked.version >= strict_since;
         Allowance {
             now: asked.now,

@@ -17,7 +17,7 @@ use tabmq_protocol::messages::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
     DeleteTopicsRequest, DeleteTopicsResponse,
 };
-use tabmq_protocol::{ControllerRequest, ErrorCode, StrBytes};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use tabmq_base::event::ClusterEvent;
 
@@ -27,7 +27,7 @@ use super::mutations::Allowance;
 use super::partition::PartitionState;
 use super::placement::place;
 use super::record::{MetadataRecord, Resource};
-use super::{ANONYMOUS, Controller, ControllerRequestContext, Decision};
+use super::{Controller, ControllerRequestContext, Decision};
 
 /// The first versions with the error THROTTLING_QUOTA_EXCEEDED.
 const CREATE_TOPICS_STRICT: i16 = 6;
@@ -655,39 +655,23 @@ fn check_replication_factor(
     }
 }
 
-impl Controller {
-    /// Decides on a request of a client that has logged in as `user`, whose quotas apply.
-    pub fn serve_user(
-        &mut self,
-        user: &str,
-        request: ControllerRequest,
-        asked: ControllerRequestContext,
-    ) -> Decision {
-        let allowance = |strict_since| self.allowance(user, &asked, strict_since);
-        match request {
-            ControllerRequest::CreateTopics(request) => {
-                self.create_topics(&request, allowance(CREATE_TOPICS_STRICT))
-            }
-            ControllerRequest::DeleteTopics(request) => {
-                self.delete_topics(&request, allowance(DELETE_TOPICS_STRICT))
-            }
-            ControllerRequest::CreatePartitions(request) => {
-                self.create_partitions(&request, allowance(CREATE_PARTITIONS_STRICT))
-            }
-            other => other.serve_by(self, asked),
-        }
-    }
-}
-
 impl Serve<CreateTopicsRequest, ControllerRequestContext, Decision> for Controller {
-    fn serve(&mut self, request: CreateTopicsRequest, asked: ControllerRequestContext) -> Decision {
-        self.serve_user(ANONYMOUS, ControllerRequest::CreateTopics(request), asked)
+    fn serve(
+        &mut self,
+        request: CreateTopicsRequest,
+        context: ControllerRequestContext,
+    ) -> Decision {
+        self.create_topics(&request, self.allowance(&context, CREATE_TOPICS_STRICT))
     }
 }
 
 impl Serve<DeleteTopicsRequest, ControllerRequestContext, Decision> for Controller {
-    fn serve(&mut self, request: DeleteTopicsRequest, asked: ControllerRequestContext) -> Decision {
-        self.serve_user(ANONYMOUS, ControllerRequest::DeleteTopics(request), asked)
+    fn serve(
+        &mut self,
+        request: DeleteTopicsRequest,
+        context: ControllerRequestContext,
+    ) -> Decision {
+        self.delete_topics(&request, self.allowance(&context, DELETE_TOPICS_STRICT))
     }
 }
 
@@ -695,12 +679,8 @@ impl Serve<CreatePartitionsRequest, ControllerRequestContext, Decision> for Cont
     fn serve(
         &mut self,
         request: CreatePartitionsRequest,
-        asked: ControllerRequestContext,
+        context: ControllerRequestContext,
     ) -> Decision {
-        self.serve_user(
-            ANONYMOUS,
-            ControllerRequest::CreatePartitions(request),
-            asked,
-        )
+        self.create_partitions(&request, self.allowance(&context, CREATE_PARTITIONS_STRICT))
     }
 }
