@@ -274,6 +274,6 @@ impl Log for TopicLog<'_> {
 
         self.has_appended = true;
         self.replicas
-            .append_one_of_several(turn, &tp, &write.batch(), true)
+            .append_as_leader(turn, &tp, &write.batch(), true)
     }
 }

@@ -514,27 +514,13 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// `append_one_of_several`, and the end of the turn.
-    #[cfg(test)]
-    pub(crate) fn append_as_leader(
-        &mut self,
-        turn: &mut Turn<'_>,
-        tp: &TopicPartition,
-        records: Bytes,
-        acks_all: bool,
-    ) -> Result<Offset, ErrorCode> {
-        let end = self.append_one_of_several(turn, tp, &records, acks_all);
-        self.finish(turn);
-        end
-    }
-
     /// Appends a coordinator's records as leader. Returns the end offset (exclusive): the records
     /// are committed when the high watermark reaches it in the same leader epoch. With `acks_all`,
     /// the append is refused below `min.insync.replicas`.
     ///
     /// Followers get the records only with `end_appends`: all appends until then in one response,
     /// and so in one write.
-    pub fn append_one_of_several(
+    pub fn append_as_leader(
         &mut self,
         turn: &mut Turn<'_>,
         tp: &TopicPartition,
@@ -544,7 +530,7 @@ impl ReplicaManager {
         produce::append_as_leader(&mut self.replicas, turn, tp, records, acks_all)
     }
 
-    /// See `append_one_of_several`.
+    /// See `append_as_leader`.
     pub fn end_appends(&mut self, turn: &mut Turn<'_>) {
         self.finish(turn);
     }

@@ -459,8 +459,9 @@ fn a_coordinator_reads_its_partition_to_the_end() {
     let tp = cluster.create("__consumer_offsets", &[1], 1);
     let read = cluster.with(BrokerId(1), |manager, turn| {
         manager
-            .append_as_leader(turn, &tp, batch_of(&["a"]), true)
+            .append_as_leader(turn, &tp, &batch_of(&["a"]), true)
             .unwrap();
+        manager.end_appends(turn);
         manager.read_local(turn, &tp, Offset(0), 1 << 20)
     });
     let Ok(crate::LocalRead::Batches(bytes)) = read else {

@@ -210,7 +210,9 @@ fn clients_may_not_write_internal_topics_and_coordinators_may() {
         ErrorCode::InvalidTopicException.code()
     );
     let end = cluster.with(BrokerId(1), |manager, turn| {
-        manager.append_as_leader(turn, &tp, batch_of(&["a", "b"]), true)
+        let end = manager.append_as_leader(turn, &tp, &batch_of(&["a", "b"]), true);
+        manager.end_appends(turn);
+        end
     });
     assert_eq!(end, Ok(Offset(2)));
     cluster.run_for(5);
