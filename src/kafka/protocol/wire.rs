@@ -25,6 +25,11 @@ pub enum DecodeError {
         /// The correlation id, for the response.
         correlation_id: i32,
     },
+    /// The request is larger than its API allows.
+    TooLarge {
+        /// The API's limit.
+        bytes_max: usize,
+    },
     /// The bytes do not fit the schema.
     Malformed {
         /// What is wrong.
@@ -38,6 +43,10 @@ impl std::fmt::Display for DecodeError {
             DecodeError::UnknownApi { key } => write!(f, "API key {key} is not served"),
             DecodeError::UnsupportedVersion { key, version, .. } => {
                 write!(f, "{key:?} version {version} is not served")
+            }
+            DecodeError::TooLarge { bytes_max } => {
+                let kib = bytes_max / 1024;
+                write!(f, "malformed: the request is larger than {kib} KiB")
             }
             DecodeError::Malformed { reason } => write!(f, "malformed: {reason}"),
         }
@@ -88,8 +97,9 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
             correlation_id,
         });
     }
-    if frame_bytes > key.request_bytes_max() {
-        return Err(malformed("the request is larger than its API allows"));
+    let bytes_max = key.request_bytes_max();
+    if frame_bytes > bytes_max {
+        return Err(DecodeError::TooLarge { bytes_max });
     }
 
     let mut request = Request::blank(key);

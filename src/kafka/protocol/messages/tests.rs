@@ -157,6 +157,17 @@ fn debug_shows_no_password() {
 }
 
 #[test]
+fn the_error_for_a_request_above_its_limit_names_the_limit() {
+    let request = SaslAuthenticateRequest::default().with_auth_bytes(vec![0; 512 * 1024].into());
+    let frame = encode_request(1, 0, None, request.into()).unwrap();
+    let error = decode_request(frame.slice(4..)).unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        "malformed: the request is larger than 512 KiB"
+    );
+}
+
+#[test]
 fn a_message_that_ends_too_early_is_refused() {
     for kind in kinds() {
         let bytes = kind.write(kind.random(1));
