@@ -33,11 +33,11 @@ pub struct Plan {
 impl Plan {
     /// Draws everything from the seed.
     pub fn draw(seed: u64) -> Self {
-        let cluster = tabmq_sim::Plan::draw(seed);
+        let mut cluster = tabmq_sim::Plan::draw(seed);
         let rng = &mut Rng::new(seed ^ 0x0a3c_9091);
         let mut plan = Self {
             faults: fault::draw(rng, cluster.span.as_millis() as u64),
-            computer: ComputerFault::draw(seed, cluster.brokers, cluster.span),
+            computer: std::mem::take(&mut cluster.computer),
             cluster,
             layout: Layout::draw(rng),
             cache_bytes: pick(rng, &[0, 2000, 20_000, 64 << 20]),
