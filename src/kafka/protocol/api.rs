@@ -13,7 +13,8 @@
 //! repeats the error for each thing the request names. `FIELD` is the request's own timeout in ms.
 //! `LIMIT` is the largest request in bytes, if that is less than the limit of all frames.
 //!
-//! The broker does not compile until the part implements [`Serve`] for each of its requests.
+//! The broker does not compile until the part implements [`Serve`] for each of its requests. The
+//! group coordinator has a `match` instead.
 
 use super::codec::{Message, Record};
 use super::messages::*;

@@ -9,8 +9,7 @@ use tabmq_broker::TEST_PROFILE_CONFIGS;
 
 use crate::args::{ArgumentError, FromJs, field};
 
-/// True if a broker's options name the profile `test`, for which the released `Profile` has no
-/// variant.
+/// True if a broker's options name the profile `test`: a layer on top of `Profile::Kafka`.
 pub(super) fn has_test_profile(options: &JsValue) -> bool {
     field::<String>(options, "profile").is_ok_and(|profile| profile == "test")
 }
