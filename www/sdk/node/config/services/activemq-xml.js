@@ -35,9 +35,11 @@ export function mountedPaths({ files }, pattern) {
 export function xmlOf(service) {
   /** @type {string[]} */
   const failures = []
-  const elements = mountedPaths(service, /\.xml$/).flatMap((path) => {
+  const paths = mountedPaths(service, /\.xml$/)
+  const names = paths.map((path) => posix.basename(path))
+  const elements = paths.flatMap((path) => {
     try {
-      return brokerElements(service.files.read(path) ?? '')
+      return brokerElements(service.files.read(path) ?? '', names)
     } catch (error) {
       // The parser's message quotes the file, which has passwords.
       const cause = error.name === 'XmlError' ? `line ${error.line} is not well-formed XML` : error.message
@@ -51,8 +53,9 @@ export function xmlOf(service) {
 /**
  * Returns none for a file that does not configure the broker. Throws if ActiveMQ would read other values.
  * @param {string} text
+ * @param {string[]} names of all XML files that are read
  */
-function brokerElements(text) {
+function brokerElements(text, names) {
   const document = parseXml(text, { preserveXmlDeclaration: true, preserveDocumentType: true })
   const elements = elementsBelow(document, [])
   if (!elements.some(({ tag }) => BROKER_TAGS.test(tag))) return []
@@ -64,6 +67,11 @@ function brokerElements(text) {
     if (node instanceof XmlDocumentType && node.internalSubset?.includes('<!ATTLIST'))
       throw new Error('its DOCTYPE declares attributes')
   }
+
+  // A login may be in an included file.
+  for (const { href } of withTag(elements, 'include').map(({ attributes }) => attributes))
+    if (href && !names.includes(posix.basename(href)))
+      throw new Error(`it includes ${href}, which is not mounted beside it`)
   return elements
 }
 
