@@ -1,7 +1,7 @@
 // The topics that a cluster has from its start.
 import { configRefusal } from '../tabmq.js'
 import { IF_MISSING, KafkaJSNonRetriableError, TabmqOptionError, checkTopicSpec, list, topicOf } from '../base/index.js'
-import { withoutOutboxRetention } from '../outbox/index.js'
+import { sparingOutbox } from '../outbox/index.js'
 
 /** @typedef {import('../index.js').TopicSpec} TopicSpec */
 /** @typedef {import('../kafka/index.js').Admin} Admin */
@@ -75,7 +75,7 @@ export function ensureStartTopics(cluster, topics, signal) {
 
     const changes = batch.flatMap((spec) => {
       const partitions = existing.get(spec.topic)
-      return partitions && !(IF_MISSING in spec) ? withoutOutboxRetention(admin, unmetOf(spec, partitions)) : []
+      return partitions && !(IF_MISSING in spec) ? sparingOutbox(admin, unmetOf(spec, partitions)) : []
     })
     for (const some of [await Promise.all(changes), missing])
       if (some.length > 0) await admin.ensureTopics({ topics: some, signal })

@@ -1,3 +1,3 @@
 // The outbox, which takes the records of a topic to a server.
-export { withoutOutboxRetention } from './retention-guard.js'
+export { sparingOutbox } from './retention-guard.js'
 export { Upstream } from './upstream.js'

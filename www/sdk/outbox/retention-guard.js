@@ -4,6 +4,8 @@ import { ConfigResourceTypes } from '../base/index.js'
 import { KEEP, letterTopicOf, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { groupFor } from './progress.js'
 
+/** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
+
 /** A dead letter has its record's timestamp, which is in the future after the clock was set back. */
 const ANY_TIMESTAMP = { name: 'message.timestamp.after.max.ms', value: '9223372036854775807' }
 
@@ -24,7 +26,7 @@ export class RetentionGuard {
    */
   #ids = new Map()
 
-  /** @param {import('../kafka/admin/admin.js').Admin} admin */
+  /** @param {Admin} admin */
   constructor(admin) {
     this.#admin = admin
   }
@@ -63,25 +65,34 @@ export class RetentionGuard {
 }
 
 /**
- * Leaves out of an existing topic's spec what would let an outbox's unsent records go. `upstream` would undo it, but
- * may run too late. An outbox's topic has `KEEP`, and offsets of the outbox's group. Those may have expired, or never
- * have been committed, so a dead-letter topic with the config that only an outbox sets counts too.
- * @param {import('../kafka/admin/admin.js').Admin} admin
- * @param {import('../index.js').TopicSpec} spec
+ * Leaves out of an existing topic's spec what would harm an outbox's unsent records. A retention would let them go
+ * before `upstream` undoes it, and more partitions would let a key's later records overtake them.
+ * @param {Admin} admin
+ * @param {import('../index.js').TopicSpec} spec with `numPartitions` only if the topic has fewer
  */
-export async function withoutOutboxRetention(admin, spec) {
-  const { topic, configEntries = [] } = spec
+export async function sparingOutbox(admin, spec) {
+  const { numPartitions, configEntries = [], ...rest } = spec
   const others = configEntries.filter(({ name }) => !KEEP.some((kept) => kept.name === name))
-  if (others.length === configEntries.length) return spec
+  if (others.length === configEntries.length && !numPartitions) return spec
+  if (!(await isOutboxTopic(admin, spec.topic))) return spec
 
+  const mayGrow = numPartitions && (await admin.fetchTopicOffsets(spec.topic)).every(({ low, high }) => low === high)
+  return { ...rest, configEntries: others, ...(mayGrow && { numPartitions }) }
+}
+
+/**
+ * An outbox's topic has `KEEP`, and offsets of the outbox's group. Those may have expired, or never have been
+ * committed, so a dead-letter topic with the config that only an outbox sets counts too.
+ * @param {Admin} admin
+ * @param {string} topic
+ */
+async function isOutboxTopic(admin, topic) {
   const own = await ownConfigs(admin, ConfigResourceTypes.TOPIC, topic)
-  if (KEEP.some(({ name, value }) => own[name] !== value)) return spec
+  if (KEEP.some(({ name, value }) => own[name] !== value)) return false
 
   const letters = await ownConfigs(admin, ConfigResourceTypes.TOPIC, letterTopicOf(topic)).catch(unlessUnknown)
-  const isOutbox =
-    letters?.[ANY_TIMESTAMP.name] === ANY_TIMESTAMP.value ||
-    (await admin.fetchOffsets({ groupId: groupFor(topic) })).some((one) => one.topic === topic)
-  return isOutbox ? { ...spec, configEntries: others } : spec
+  if (letters?.[ANY_TIMESTAMP.name] === ANY_TIMESTAMP.value) return true
+  return (await admin.fetchOffsets({ groupId: groupFor(topic) })).some((one) => one.topic === topic)
 }
 
 /**

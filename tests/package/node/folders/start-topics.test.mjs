@@ -115,6 +115,23 @@ test("a start does not let an outbox's unsent records expire", async (t) => {
   await until('the record is sent', () => sent.includes('apples'))
 })
 
+test("an outbox's topic grows only when it has no unsent records, which keeps a key's order", async (t) => {
+  const start = starter(t)
+  const partitionCount = async (admin) => (await replicasOf(admin)).length
+  await start(['items:1'], async (_, cluster) => {
+    await (await cluster.upstream({ topic: 'items', send: () => true })).stop()
+    await sendTo(cluster.kafka().producer(), 'items', 'apples')
+  })
+
+  await start(['items:4'], async (admin, cluster) => {
+    assert.equal(await partitionCount(admin), 1)
+    const outbox = await cluster.upstream({ topic: 'items', send: () => true })
+    await until('the record is delivered', () => outbox.getSnapshot().delivered === 1)
+    await outbox.stop()
+  })
+  assert.equal(await start(['items:4'], partitionCount), 4)
+})
+
 test('a partition that is being moved counts with its new replicas', async (t) => {
   const cluster = await open(t, { brokers: 3, profile: 'test', config: {}, topics: ['items:1:1'] })
   const admin = cluster.kafka().admin()
