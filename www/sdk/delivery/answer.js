@@ -12,8 +12,10 @@ import { waitOf } from './retry-after.js'
  */
 const PAGE_STATUSES = [200, 202, 203, 400]
 const MULTI_STATUS = 207
-/** Express, Flask and PHP call a plain "OK" text/html, so the body decides. */
-const MARKUP = /^\s*<[a-z!?]|<(!doctype|html|head|body|meta|script|form)\b/i
+/** Express, Flask and PHP call a plain "OK" text/html, so the body decides. A page in UTF-16 has zero bytes. */
+const MARKUP = /<[a-z!?/\0]/i
+/** The strings of JSON may contain tags. */
+const JSON_START = /^\s*[{["]/
 /** A body of at most this many bytes is not an HTML page. */
 const SHORT_BYTES = 32
 
@@ -156,9 +158,12 @@ async function failureOfResponse(response, { name, isFinal }) {
 async function isPage(response) {
   const isHtml = /^\s*(text\/html|application\/xhtml\+xml)/i.test(response.header('content-type'))
   if (!isHtml || !PAGE_STATUSES.includes(response.status)) return false
+  if (response.header('refresh')) return true
+
   const beginning = await response.beginning()
-  if (beginning !== null) return MARKUP.test(beginning) || (beginning.length >= BEGINNING && beginning.trim() === '')
-  return !(Number(response.header('content-length') || NaN) <= SHORT_BYTES)
+  if (beginning === null) return !(Number(response.header('content-length') || NaN) <= SHORT_BYTES)
+  if (beginning.trim() === '') return beginning.length >= BEGINNING
+  return MARKUP.test(beginning) && !JSON_START.test(beginning)
 }
 
 /**
