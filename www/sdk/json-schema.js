@@ -24,11 +24,30 @@ const DRAFTS = [
   [/2020-12/, '2020-12'],
 ]
 
+/** Java's `\A`, `\p{Lower}` and nested classes, among others, which would mean something else without the flag u. */
+const MISREAD = /\\[^\W\dbBdDsSwWfnrtux_]|&&|\]\]/
+
+/**
+ * Null if JavaScript can't run the pattern. The flag u refuses `\-` and `[\w-.]`, which Java accepts.
+ * @param {string} pattern
+ */
+function regExpOf(pattern) {
+  for (const flags of MISREAD.test(pattern) ? ['u'] : ['u', '']) {
+    try {
+      return new RegExp(pattern, flags)
+    } catch {
+      // It is invalid with these flags.
+    }
+  }
+  return null
+}
+
 /**
  * @param {string} text
  * @param {string[]} imports
+ * @param {(pattern: string) => { test: (text: string) => boolean }} regExp
  */
-function validatorOf(text, imports) {
+function validatorOf(text, imports, regExp) {
   const documents = [text, ...imports.filter((_, at) => at % 2)].map((each) => JSON.parse(each))
   const named = documents.map(({ $schema }) => DRAFTS.find(([name]) => name.test($schema))?.[1])
   // The validator takes one draft for all documents, and refuses one that keeps another `$schema`. 2019-09 has both the
@@ -38,7 +57,7 @@ function validatorOf(text, imports) {
     if ((named[at] ?? defaultDraft) === defaultDraft) delete document.$schema
 
   const [schema, ...imported] = documents
-  const validator = new Validator(schema, { defaultDraft, retrievalURI: BASE })
+  const validator = new Validator(schema, { defaultDraft, retrievalURI: BASE, regExp })
   const base = new URL(schema.$id ?? '', BASE)
   for (const [at, document] of imported.entries())
     validator.addSchema(document, { retrievalURI: new URL(imports[2 * at], base).href })
@@ -53,9 +72,32 @@ function validatorOf(text, imports) {
 export function jsonChecker({ text, imports }) {
   /** @type {Validator | undefined} */
   let validator
+  /** @type {Map<string, RegExp | null>} */
+  const patterns = new Map()
+  let skipped = ''
+  let doesSkippedMatch = true
+
+  /** @param {string} pattern */
+  function regExp(pattern) {
+    if (!patterns.has(pattern)) patterns.set(pattern, regExpOf(pattern))
+    const skip = () => {
+      skipped = pattern
+      return doesSkippedMatch
+    }
+    return patterns.get(pattern) ?? { test: skip }
+  }
+
   return (json) => {
     try {
-      const { errors } = (validator ??= validatorOf(text, imports)).validate(JSON.parse(json))
+      const value = JSON.parse(json)
+      skipped = ''
+      doesSkippedMatch = true
+      const { valid, errors } = (validator ??= validatorOf(text, imports, regExp)).validate(value)
+      // A match can itself be the error, as under `not`, so the value must fail both ways.
+      doesSkippedMatch = false
+      if (skipped && (valid || validator.validate(value).valid))
+        return { unchecked: `JavaScript can't run the pattern ${skipped}, so only the rest is checked` }
+
       const found = errors.find(({ keyword }) => CHOICES.includes(keyword)) ?? errors.at(-1)
       if (!found) return {}
       return { problem: `${found.instanceLocation}: ${found.keyword === 'false' ? 'It is not allowed.' : found.error}` }

@@ -254,6 +254,8 @@ test('a value is checked by the draft and the references of its JSON Schema, and
   await register('part', JSON.stringify({ $schema: draft('07'), required: ['id'] }), 'JSON')
   const references = [{ name: 'part.json', subject: 'part', version: 1 }]
   const missing = /breaks its JSON Schema: .*property "id"/
+  const withPattern = (pattern) => ({ properties: { a: { pattern }, b: { type: 'integer' } } })
+  const zip = withPattern('^\\d{5}(\\-\\d{4})?$')
 
   for (const [topic, schema, warning, value = {}] of /** @type {[string, object, RegExp, unknown?][]} */ ([
     ['new', { $schema: 'https://json-schema.org/draft/2020-12/schema', ...besideRef }, missing],
@@ -263,6 +265,11 @@ test('a value is checked by the draft and the references of its JSON Schema, and
     ['latest', { $schema: 'http://json-schema.org/schema#', required: ['id'] }, missing],
     ['http', { $schema: 'http://json-schema.org/draft/2020-12/schema#', required: ['id'] }, missing],
     ['imports', { $ref: 'part.json' }, missing],
+    ['zip', zip, /^$/, { a: '12345-6789' }],
+    ['no-zip', zip, /breaks .*#\/a: .*pattern/, { a: '1234' }],
+    ['flag', withPattern('(?i)a'), /breaks .*#\/b: .*integer/, { a: 'A', b: 'x' }],
+    ['java', withPattern('\\Aa\\z'), /only the rest is checked/, { a: 'a' }],
+    ['negated', { not: { pattern: '(?i)a' } }, /only the rest is checked/, 'b'],
     ['remote', { $ref: `http://127.0.0.1:${port}/a.json` }, /not checked .*Unresolved \$ref/],
     ['cycle', { not: { $ref: '#' } }, /not checked .*cycle/],
     ['slow', { properties: { a: { pattern: '^(a+)+$' } } }, /not checked .*2000 ms/, { a: `${'a'.repeat(60)}!` }],
