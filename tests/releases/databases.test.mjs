@@ -159,7 +159,9 @@ test('tabs of two versions do not join, and say which one to reload', LONG, asyn
     /version of tabmq \(≤0\.8\.0, not [\d.]+\): .* reload the other tab/,
   )
   const shown = await openPage(browser, site, { query: 'lang=en&name=shop' })
-  await says(shown, '[data-failure=otherTab]', /Reload the other tab/)
+  await says(shown, '[data-failure=otherTab]', /earlier version.*reload the other tab/)
+  assert.equal(await shown.getAttribute('.failure .primary', 'data-do'), 'takeOver')
+  assert.doesNotMatch(await shown.innerText('.failure'), /reload this tab, or else/)
   await picture(shown, 'other-version.png')
   await old.reload()
   assert.equal(await inTab(page, 'shop', 'open'), 'owner')

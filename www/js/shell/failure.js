@@ -8,13 +8,24 @@ import { addressOf, allowUpgrade, destroy, freeName, known } from '../state/clus
 
 /**
  * `far`: the page can't join a cluster in Node.
- * @typedef {'far'|'full'|'frame'|'storage'|'locks'|'inUse'|'otherTab'|'newer'|'older'|'files'|'address'|'link'|'brokers'} Kind
+ * @typedef {'far'|'full'|'frame'|'storage'|'locks'|'inUse'|'otherTab'|'newerTab'|'newer'|'older'|'files'|'address'|'link'|'brokers'} Kind
  */
+
+/**
+ * Only then can reloading this tab help.
+ * @param {import('../../sdk/events.js').Coded} reason has `otherVersion` among its causes
+ * @returns {boolean}
+ */
+function isOwnerNewer({ code, values, cause }) {
+  if (code !== 'otherVersion' && cause) return isOwnerNewer(cause)
+  return values.owner.localeCompare(values.tab, 'en', { numeric: true }) > 0
+}
 
 /** @param {any} error of createCluster @returns {Kind} */
 function kindOf(error) {
   const { name, option } = error
-  if (name === 'TabmqClusterInUseError') return hasCode(error, 'otherVersion') ? 'otherTab' : 'inUse'
+  if (name === 'TabmqClusterInUseError')
+    return !hasCode(error, 'otherVersion') ? 'inUse' : isOwnerNewer(error.coded) ? 'newerTab' : 'otherTab'
   if (name === 'LinkClusterError') return 'link'
   if (name === 'OlderError') return 'older'
   if (hasCode(error, 'newer')) return 'newer'
@@ -34,7 +45,8 @@ function kindOf(error) {
 const CHOICES = {
   far: ['again'],
   inUse: ['takeOver', 'again', 'another'],
-  otherTab: ['reloaded', 'takeOver', 'another'],
+  otherTab: ['takeOver', 'reloaded', 'another'],
+  newerTab: ['reloaded', 'takeOver', 'another'],
   newer: ['update', 'another'],
   older: ['upgrade', 'another'],
   full: ['start.full.1', 'again', 'salvage', 'memory', 'destroy'],
@@ -95,7 +107,7 @@ class Failure extends View {
     return html`<section class="failure" role="alert" data-failure=${kind}>
       <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
       ${kind === 'far' ? '' : html`<p>${t(`start.${kind}`, { cluster })}</p>`}
-      ${['frame', 'older', 'link'].includes(kind) ? '' : html`<p class="said">${explain(this.error)}</p>`}
+      ${['frame', 'older', 'link', 'otherTab', 'newerTab'].includes(kind) ? '' : html`<p class="said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>
       <ul class="choices">
         ${choices.map((name) => html`<li class="inline">${this.#choice(name, name === best)}</li>`)}
