@@ -11,7 +11,7 @@ import { scratch } from '../support/folders.mjs'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { defer } from '../support/defer.mjs'
 import { open } from '../support/node.mjs'
-import { says } from '../support/page.mjs'
+import { picture, says } from '../support/page.mjs'
 import { RELEASES, inTab, startRelease } from '../support/releases.mjs'
 
 const buildOf = (commit) =>
@@ -194,4 +194,29 @@ test('1dd14190 opens a data folder with what only Kafka 3 and RabbitMQ 3 accept'
   const released = await createCluster({ dataDir })
   defer(t, () => released.close())
   await withChannel(released, (channel) => checkDataOfVersion3(released, channel))
+})
+
+test('the demo runs in the tab that takes the playground over', async (t) => {
+  const site = await startRelease(t, buildOf(RELEASES.at(-1)))
+  const browser = await openChromium(t)
+  const runsDemo = (page) => page.waitForFunction(() => globalThis.tabmq?.demo.state === 'running')
+  await runsDemo(await browser.open(`${site.url}/?lang=en#/play`))
+
+  site.deploy(fromRoot('dist'))
+  const page = await browser.open(`${site.url}/?lang=en#/play`)
+  await page.click('.failure .primary')
+  await runsDemo(page)
+  // The old tab waits for the lock, and gets it during a reload.
+  await page.reload()
+  await runsDemo(page)
+  await says(page, 'tabmq-play', /[1-9]\d* sent/)
+  await says(page, 'tabmq-play', /^(?![^]*(no consumer|starting))[^]*barista-2/)
+  await picture(page, 'taken-over.png')
+
+  const clientsOf = () => page.evaluate(async () => (await navigator.locks.query()).held.map((one) => one.clientId))
+  await page.evaluate(() => globalThis.tabmq.cluster.close())
+  const own = await page.evaluate(() =>
+    navigator.locks.request('own', async () => (await navigator.locks.query()).held.find(({ name }) => name === 'own')),
+  )
+  await until('the closed tab holds no lock', async () => !(await clientsOf()).includes(own.clientId))
 })

@@ -169,7 +169,7 @@ export class Registry extends Notifier {
     if (!this.saved.isShared) return this.resume()
     // WebKit releases the locks of a page in its back/forward cache, so another tab may run the services by now.
     addEventListener('pageshow', ({ persisted }) => persisted && location.reload())
-    this.#lock = new TabLock(this.saved.key, () => this.#lockChanged())
+    this.#lock = new TabLock(this.saved.key, () => this.#lockChanged(), app.source.cluster.closed)
     await this.#lock.request()
     await (this.isElsewhere ? this.#follow(this.#lockTerm.signal) : this.#loading)
     this.changed()
@@ -220,6 +220,9 @@ export class Registry extends Notifier {
    * @param {AbortSignal} signal
    */
   async #follow(signal) {
+    await this.#lock?.stealIfAbandoned()
+    if (signal.aborted) return this.#loading
+
     const hasHandlers = this.all.some(({ service }) => service.handler)
     const hasChanged = hasHandlers && (await this.storage.refresh())
     if (signal.aborted) return
