@@ -130,6 +130,12 @@ test('the page registers imports, names a Protobuf message, and warns of records
   const events = 'syntax = "proto3"; import "id.proto"; message Created { Id id = 1; } message Deleted { Id id = 1; }'
   await register('events-value', 'PROTOBUF', events)
   await says(page, 'tabmq-schema-editor', /imports id\.proto, but no reference/)
+  const choose = (buffer) =>
+    page.setInputFiles('tabmq-schema-editor [type=file]', { name: 'e.proto', mimeType: 'text/plain', buffer })
+  await choose(Buffer.from('// é', 'latin1'))
+  await says(page, 'tabmq-schema-editor', /Save it as UTF-8/)
+  await choose(Buffer.from(events))
+  await page.getByText('Save it as UTF-8').waitFor({ state: 'detached' })
   await page.fill('[name=references]', '[{"name": "id.proto", "subject": "id", "version": 1}]')
   await picture(page, 'schema-references.png')
   await page.click('[data-do=register]')

@@ -130,6 +130,7 @@ class SchemaEditor extends View {
           { avsc: 'AVRO', proto: 'PROTOBUF' }[name.toLowerCase().replace(/.*\./, '')] ?? 'JSON',
         )
       this.#form.set('schema', text)
+      this.#form.say('')
     } catch (error) {
       this.#form.say(explain(error), 'bad')
     }
