@@ -90,6 +90,8 @@ test("an XML file that can't be parsed closes the ports, and the warning has no 
     [Buffer.from(withUsers(user('a', 'secret')), 'utf16le'), /without a byte order mark\. Save/],
     [inLatin1(withUsers(user('a', 'sécret'))), /declares ISO-8859-1/],
     [withUsers('<xi:include href="more/login.xml"/>'), /includes more\/login\.xml, which is not mounted/],
+    [withUsers('<xi:include href="more/activemq.xml"/>'), /includes more\/activemq\.xml/],
+    ['<plugins><xi:include href="login.xml"/></plugins>', /includes login\.xml/],
     ['<!DOCTYPE broker [<!ATTLIST authenticationUser password CDATA "secret">]><broker/>', /DOCTYPE/],
   ])) {
     const plan = mounting(t, { 'activemq.xml': contents })

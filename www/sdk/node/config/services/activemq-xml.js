@@ -13,7 +13,7 @@ import { XmlDeclaration, XmlDocumentType, XmlElement, XmlText, parseXml } from '
 
 /** A file without any of these, such as jetty.xml, does not configure the broker. */
 const BROKER_TAGS =
-  /^(broker|core|transportConnectors?|acceptor|authenticationUser|security-enabled|shiroPlugin)$|AuthenticationPlugin$/
+  /^(broker|core|transportConnectors?|acceptors?|plugins|authenticationUser|security-enabled|shiroPlugin)$|AuthenticationPlugin$/
 
 /**
  * The paths in the container of the mounted files that match.
@@ -36,10 +36,11 @@ export function xmlOf(service) {
   /** @type {string[]} */
   const failures = []
   const paths = mountedPaths(service, /\.xml$/)
-  const names = paths.map((path) => posix.basename(path))
   const elements = paths.flatMap((path) => {
     try {
-      return brokerElements(service.files.read(path) ?? '', names)
+      return brokerElements(service.files.read(path) ?? '', (href) =>
+        paths.some((other) => isTarget(other, href, path)),
+      )
     } catch (error) {
       // The parser's message quotes the file, which has passwords.
       const cause = error.name === 'XmlError' ? `line ${error.line} is not well-formed XML` : error.message
@@ -51,11 +52,22 @@ export function xmlOf(service) {
 }
 
 /**
+ * Whether an `href` in the file at `from` names `path`. Only what follows a variable is known.
+ * @param {string} path
+ * @param {string} href
+ * @param {string} from
+ */
+function isTarget(path, href, from) {
+  const rest = href.match(/\}(\/[^}]+)$/)?.[1]
+  return rest ? path.endsWith(rest) : path === posix.resolve(posix.dirname(from), href)
+}
+
+/**
  * Returns none for a file that does not configure the broker. Throws if ActiveMQ would read other values.
  * @param {string} text
- * @param {string[]} names of all XML files that are read
+ * @param {(href: string) => boolean} isRead whether an included file is read too
  */
-function brokerElements(text, names) {
+function brokerElements(text, isRead) {
   const document = parseXml(text, { preserveXmlDeclaration: true, preserveDocumentType: true })
   const elements = elementsBelow(document, [])
   if (!elements.some(({ tag }) => BROKER_TAGS.test(tag))) return []
@@ -70,8 +82,7 @@ function brokerElements(text, names) {
 
   // A login may be in an included file.
   for (const { href } of withTag(elements, 'include').map(({ attributes }) => attributes))
-    if (href && !names.includes(posix.basename(href)))
-      throw new Error(`it includes ${href}, which is not mounted beside it`)
+    if (href && !isRead(href)) throw new Error(`it includes ${href}, which is not mounted beside it`)
   return elements
 }
 
