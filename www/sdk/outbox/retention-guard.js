@@ -68,16 +68,18 @@ export class RetentionGuard {
  * Leaves out of an existing topic's spec what would harm an outbox's unsent records. A retention would let them go
  * before `upstream` undoes it, and more partitions would let a key's later records overtake them.
  * @param {Admin} admin
- * @param {import('../index.js').TopicSpec} spec with `numPartitions` only if the topic has fewer
+ * @param {import('../index.js').TopicSpec} spec with `numPartitions` and `replicaAssignment` only if they are unmet
  */
 export async function sparingOutbox(admin, spec) {
-  const { numPartitions, configEntries = [], ...rest } = spec
+  const { numPartitions, replicaAssignment = [], configEntries = [], ...rest } = spec
   const others = configEntries.filter(({ name }) => !KEEP.some((kept) => kept.name === name))
-  if (others.length === configEntries.length && !numPartitions) return spec
+  if (others.length === configEntries.length && !numPartitions && replicaAssignment.length === 0) return spec
   if (!(await isOutboxTopic(admin, spec.topic))) return spec
 
-  const mayGrow = numPartitions && (await admin.fetchTopicOffsets(spec.topic)).every(({ low, high }) => low === high)
-  return { ...rest, configEntries: others, ...(mayGrow && { numPartitions }) }
+  const offsets = await admin.fetchTopicOffsets(spec.topic)
+  if (offsets.every(({ low, high }) => low === high)) return { ...spec, configEntries: others }
+  const existing = replicaAssignment.filter(({ partition }) => partition < offsets.length)
+  return { ...rest, configEntries: others, replicaAssignment: existing }
 }
 
 /**

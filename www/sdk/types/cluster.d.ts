@@ -69,8 +69,8 @@ export interface ClusterOptions {
    * Topics that are there from the start, and again after `reset`: 'NAME', 'NAME:PARTITIONS' or
    * 'NAME:PARTITIONS:REPLICAS', or as for `admin.createTopics`. A text may end with a cleanup policy, as in
    * 'users:3:compact'. A topic that exists gets the named configs, apart from a retention or compaction for the topic
-   * of an outbox. The numbers are minimums: it gets the partitions that it lacks, and the call rejects if it has too
-   * few replicas, or others than `replicaAssignment` names.
+   * of an outbox. The numbers are minimums: it gets the partitions that it lacks (an outbox's topic only while it is
+   * empty), and the call rejects if it has too few replicas, or others than `replicaAssignment` names.
    */
   topics?: (string | TopicSpec)[]
   /**

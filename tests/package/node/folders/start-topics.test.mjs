@@ -123,6 +123,10 @@ test("an outbox's topic grows only when it has no unsent records, which keeps a 
     await sendTo(cluster.kafka().producer(), 'items', 'apples')
   })
 
+  const [replicas] = await start(['items'], replicasOf)
+  const replicaAssignment = [0, 1].map((partition) => ({ partition, replicas }))
+  assert.equal(await start([{ topic: 'items', replicaAssignment }], partitionCount), 1)
+
   await start(['items:4'], async (admin, cluster) => {
     assert.equal(await partitionCount(admin), 1)
     const outbox = await cluster.upstream({ topic: 'items', send: () => true })
