@@ -22,6 +22,7 @@ test('a record leaves the topic only when the server has accepted or refused it'
     ['waits', 202, HTML, PAGE],
     ['waits', 200, HTML, 'Please log in <a href="/login">here</a>'],
     ['waits', 200, HTML, Buffer.from(`\ufeff${PAGE}`, 'utf16le').toString()],
+    ['waits', 200, HTML, `[notice] The session has expired\n${PAGE}`],
     ['waits', 200, { ...HTML, refresh: '0; url=/login' }],
     ['delivered', 200, HTML, '{"saved":"<b>Tea</b>"}'],
     ['waits', 200, HTML, null],

@@ -14,8 +14,9 @@ const PAGE_STATUSES = [200, 202, 203, 400]
 const MULTI_STATUS = 207
 /** Express, Flask and PHP call a plain "OK" text/html, so the body decides. A page in UTF-16 has zero bytes. */
 const MARKUP = /<[a-z!?/\0]/i
-/** The strings of JSON may contain tags. */
+/** The strings of JSON may contain tags, but those of a whole page count anywhere. */
 const JSON_START = /^\s*[{["]/
+const PAGE_TAG = /<(!doctype|html|head|body|meta|script|form)\b/i
 /** A body of at most this many bytes is not an HTML page. */
 const SHORT_BYTES = 32
 
@@ -163,7 +164,7 @@ async function isPage(response) {
   const beginning = await response.beginning()
   if (beginning === null) return !(Number(response.header('content-length') || NaN) <= SHORT_BYTES)
   if (beginning.trim() === '') return beginning.length >= BEGINNING
-  return MARKUP.test(beginning) && !JSON_START.test(beginning)
+  return (JSON_START.test(beginning) ? PAGE_TAG : MARKUP).test(beginning)
 }
 
 /**
