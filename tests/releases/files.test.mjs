@@ -149,7 +149,8 @@ for (const release of RELEASES.slice(1))
     for (const text of await textsOf('script', release)) {
       const { until = 0, digest: _, ...script } = JSON.parse(text)
       const run = new LabRun(text)
-      assert.deepEqual([call(run, 'script'), call(run, 'clock').now, script.commands.length], [script, until, 4])
+      const written = { ...script, version: 5 }
+      assert.deepEqual([call(run, 'script'), call(run, 'clock').now, script.commands.length], [written, until, 4])
     }
     for (const text of await textsOf('lesson', release))
       assert.deepEqual(

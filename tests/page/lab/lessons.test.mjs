@@ -46,7 +46,7 @@ test('the course has each lesson once, in both languages, and the glossary has e
 
 test("the forms offer each of the engine's commands and figures, in words", async () => {
   const { commands, fields } = offered({ ...ofKafka.SUBJECTS, ...ofQueues.SUBJECTS })
-  const [, body] = /pub enum Measure \{(.*?)\n\}/s.exec(await readFile(fromRoot('lab/src/figures.rs'), 'utf8'))
+  const [, body] = /enum Measure \{(.*?)\n\}/s.exec(await readFile(fromRoot('lab/src/figures.rs'), 'utf8'))
   const measures = [...body.matchAll(/^ {4}([A-Z])(\w+)/gm)].map(([, first, rest]) => first.toLowerCase() + rest)
   const named = (kind) =>
     Object.keys(texts)
