@@ -157,7 +157,8 @@ test('a file becomes a topic, and the topic a file', { timeout: 300_000 }, async
       ['broken.ndjson', '{"a":1}\n{"a":', /broken\.ndjson, line 2/],
       ['broken.json', '[\n{"a":1},\n{"a" 2}\n]', /broken\.json, line 3/],
       ['broken.csv', 'a,b\n1,2\n3,"4\n', /broken\.csv, line 3/],
-      ['picture.png', '\0\0x', /not a text file/],
+      ['paper.pdf', '%PDF-1.7\n\0\0x', /not a text file/],
+      ['zeros.bin', '\0\0x', /zeros\.bin, line 1: the file is not in UTF-8/],
     ])) {
       await choose(name, text)
       await until(`${words}`, async () => words.test(await page.textContent('[data-note=file]')))
