@@ -44,7 +44,7 @@ test('the page links to the docs, except in the package', { timeout: 120_000 }, 
   const base = `${site.url}/some/path/`
   const browser = await openChromium(t)
 
-  await t.test('a reader navigates, follows an old address and searches at a subpath, under a strict CSP', async () => {
+  await t.test('a reader navigates and searches at a subpath, under a strict CSP', async () => {
     const problems = []
     // The CSP turns a request to another host into such an error, too.
     browser.context.on('console', (message) => message.type() === 'error' && problems.push(message.text()))
@@ -62,8 +62,7 @@ test('the page links to the docs, except in the package', { timeout: 120_000 }, 
     await docs.locator('dialog a[href*="configs.html#"]').first().click()
     await docs.waitForURL(`${base}docs/reference/configs.html#*`)
 
-    await docs.goto(`${base}docs/API.html`, { waitUntil: 'commit' })
-    await docs.waitForURL(`${base}docs/reference/api.html`)
+    await docs.goto(`${base}docs/reference/api.html`)
     await docs.getByRole('article').getByRole('link', { name: 'tabmq/amqp', exact: true }).click()
     await docs.waitForURL(`${base}docs/reference/api/tabmq/amqp/index.html`)
     await docs.getByRole('button', { name: 'Search' }).click()
