@@ -7,9 +7,6 @@ import { publish } from './harness/publish.mjs'
 import { supervise } from './harness/supervise.mjs'
 import { chromiumVersion, fromRoot } from './harness/tools.mjs'
 
-/** Released commands name these. */
-const REMOVED = ['flushes', 'lab', 'log', 'page', 'reopen', 'salvage', 'simulator']
-
 /**
  * Each is a folder with a bench.mjs. `seconds`: about what it takes on two idle cores. `prepares`: it exports
  * `prepare`, which compiles or downloads. `printsOnly`: PAGE has no table for it.
@@ -128,10 +125,7 @@ if (given.help) {
   console.log(USAGE)
   process.exit(0)
 }
-for (const name of positionals.filter((name) => REMOVED.includes(name)))
-  console.warn(`The benchmark "${name}" was removed in 0.6.0, and is left out.`)
-const names = (positionals.length > 0 ? positionals : Object.keys(BENCHMARKS)).filter((name) => !REMOVED.includes(name))
-if (names.length === 0) process.exit(0)
+const names = positionals.length > 0 ? positionals : Object.keys(BENCHMARKS)
 for (const name of names)
   if (!Object.hasOwn(BENCHMARKS, name)) refuse(`There is no benchmark "${name}"; --help lists them.`)
 const scale = wholeNumber('scale') ?? 1
