@@ -19,7 +19,8 @@ const QUIET_POLLS = 3
 export function gracePause(polls) {
   const last = polls[polls.length - 1]
   const leftMsAt = (/** @type {Snapshot} */ poll) => {
-    const [from, to] = [polls[0], poll].map(({ logs }) => logs.newest?.date)
+    const from = polls[0].logs.newest?.date
+    const to = poll.logs.newest?.date
     return from && to ? Math.max(GRACE_MS - Math.abs(to - from), 0) : 0
   }
   if (leftMsAt(polls[polls.length - 2]) === 0) return undefined
