@@ -416,6 +416,23 @@ pub enum ClusterEvent {
         /// The error in the request.
         reason: String,
     },
+    /// This broker's authorizer refused a client's request. The broker reports the same refusal
+    /// again only after the ACLs have changed.
+    AccessDenied {
+        /// The client's principal, such as `User:ann`.
+        principal: String,
+        /// The client's IP address.
+        host: String,
+        /// One of `Read`, `Write`, `Create`, `Delete`, `Alter`, `Describe`, `ClusterAction`,
+        /// `DescribeConfigs`, `AlterConfigs` or `IdempotentWrite`.
+        operation: &'static str,
+        /// One of `Topic`, `Group`, `Cluster` or `TransactionalId`.
+        resource_type: &'static str,
+        /// The resource's name, up to 256 bytes of it.
+        resource_name: String,
+        /// The request's API, such as Produce. Empty if another port has asked for its client.
+        api: String,
+    },
     /// The controlled shutdown is complete: the host may end this broker.
     ReadyToStop,
 }

@@ -380,16 +380,21 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
+        self.find_by(|found| found.borrow().cmp(key))
+    }
+
+    /// `compare` says how a key compares with the wanted one.
+    #[inline(always)]
+    fn find_by(&self, compare: impl Fn(&K) -> Ordering) -> SearchResult {
         locate(
             &self.hint,
             self.len,
             self.runs.len(),
             &|run, at| match self.run(run) {
                 [] => (0, Ordering::Less),
-                entries @ [.., last] => (
-                    entries.len(),
-                    entries.get(at).unwrap_or(last).0.borrow().cmp(key),
-                ),
+                entries @ [.., last] => {
+                    (entries.len(), compare(&entries.get(at).unwrap_or(last).0))
+                }
             },
         )
     }
@@ -461,7 +466,20 @@ impl<K: Ord, V> SortedMap<K, V> {
 
     /// The entries from a key on, in order.
     pub fn range(&self, keys: RangeFrom<K>) -> Iter<'_, K, V> {
-        let (run, Ok(from) | Err(from)) = self.find(&keys.start);
+        self.iter_from(self.find(&keys.start))
+    }
+
+    /// Like `range`, for a start that is no whole key. `is_below` must be true for the keys before
+    /// it, and for no others.
+    pub fn range_by(&self, is_below: impl Fn(&K) -> bool) -> Iter<'_, K, V> {
+        self.iter_from(self.find_by(|key| match is_below(key) {
+            true => Ordering::Less,
+            false => Ordering::Greater,
+        }))
+    }
+
+    #[inline(always)]
+    fn iter_from(&self, (run, Ok(from) | Err(from)): SearchResult) -> Iter<'_, K, V> {
         let first = &self.run(run)[from..];
         let (runs, last) = self
             .runs

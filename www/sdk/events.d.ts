@@ -454,6 +454,37 @@ export interface ClusterEventFacts {
     /** The error in the request. */
     reason: string
   }
+  /**
+   * This broker's authorizer refused a client's request. The broker reports the same refusal
+   * again only after the ACLs have changed.
+   */
+  accessDenied: {
+    /** The client's principal, such as `User:ann`. */
+    principal: string
+    /** The client's IP address. */
+    host: string
+    /**
+     * One of `Read`, `Write`, `Create`, `Delete`, `Alter`, `Describe`, `ClusterAction`,
+     * `DescribeConfigs`, `AlterConfigs` or `IdempotentWrite`.
+     */
+    operation:
+      | 'Read'
+      | 'Write'
+      | 'Create'
+      | 'Delete'
+      | 'Alter'
+      | 'Describe'
+      | 'ClusterAction'
+      | 'DescribeConfigs'
+      | 'AlterConfigs'
+      | 'IdempotentWrite'
+    /** One of `Topic`, `Group`, `Cluster` or `TransactionalId`. */
+    resourceType: 'Topic' | 'Group' | 'Cluster' | 'TransactionalId'
+    /** The resource's name, up to 256 bytes of it. */
+    resourceName: string
+    /** The request's API, such as Produce. Empty if another port has asked for its client. */
+    api: string
+  }
   /** The controlled shutdown is complete: the host may end this broker. */
   readyToStop: {}
   // End of the generated part.

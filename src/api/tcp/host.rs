@@ -16,7 +16,7 @@ use bytes::Bytes;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::time::{Instant, Skew};
 use tabmq_base::types::BrokerId;
-use tabmq_broker::{Broker, Conn, Input, Output};
+use tabmq_broker::{ANONYMOUS, Broker, Conn, Input, Output};
 use tabmq_effects::Lane;
 use tabmq_storage::memory::MemoryStorage;
 
@@ -360,7 +360,17 @@ impl Cluster {
 
         let begun = std::time::Instant::now();
         node.broker.set_skew(read_skew(node.broker.skew()));
+        let opened = match input {
+            Input::Opened {
+                conn: conn @ Conn::Client(_),
+                ..
+            } => Some(conn),
+            _ => None,
+        };
         node.broker.handle(now(), input);
+        if let Some(conn) = opened {
+            node.broker.set_user(conn, ANONYMOUS.to_owned());
+        }
         if node.broker.counts_time() {
             node.broker.handle(now(), Input::Worked(begun.elapsed()));
         }

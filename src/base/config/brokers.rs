@@ -39,12 +39,25 @@ pub(super) const DECOMPRESSED_MAX: Kind = Kind::Int {
     max: 2_147_483_639,
 };
 
+/// Kafka's own authorizers, which decide alike. The last two are those of clusters with ZooKeeper.
+const AUTHORIZERS: &[&str] = &[
+    "",
+    "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "kafka.security.authorizer.AclAuthorizer",
+    "kafka.security.auth.SimpleAclAuthorizer",
+];
+
 const MIGRATIONS: &[&str] = &["bidirectional", "disabled", "downgrade", "upgrade"];
 
 #[rustfmt::skip] // A table: the documentation of each row has its own line.
 pub(super) const BROKER: &[Row] = &[
     Row::unset("advertised.listeners", Kind::Texts,
         "The address at which clients reach this broker."),
+    Row::new("allow.everyone.if.no.acl.found", Kind::Bool, "false",
+        "With an authorizer, allow everything on a resource that has no ACL."),
+    // Kafka takes any class.
+    Row::new("authorizer.class.name", Kind::Word(AUTHORIZERS), "",
+        "Check the ACLs of clients that connect through a port."),
     Row::new("auto.create.topics.enable", Kind::Bool, "true",
         "Create a topic when a client asks for one that does not exist."),
     Row::new("auto.leader.rebalance.enable", Kind::Bool, "true",
@@ -282,6 +295,8 @@ pub(super) const BROKER: &[Row] = &[
         "The segment.bytes of __share_group_state when it is created.").lab("4194304"),
     Row::new("socket.request.max.bytes", int_from(1), "104857600",
         "Maximum size of a request, in bytes. The package raises the default to 102 MiB."),
+    Row::unset("super.users", Kind::Text,
+        "The principals that an authorizer allows everything, separated by semicolons, such as User:admin."),
     Row::new("transaction.max.timeout.ms", int_from(1), "900000",
         "The longest transaction timeout that a producer may ask for, in ms."),
     Row::new("transaction.remove.expired.transaction.cleanup.interval.ms", int_from(1), "3600000",

@@ -110,6 +110,8 @@ struct Inbound {
     user: StrBytes,
     /// For a client that came through TCP.
     reached: Option<ListenerAddress>,
+    /// False for brokers and for the clients in the cluster's process, which are trusted.
+    is_external: bool,
     reader: FrameReader,
     /// A whole request that may not be served yet.
     next: Option<Bytes>,
@@ -134,6 +136,7 @@ impl Inbound {
             software: String::new(),
             user: ANONYMOUS.into(),
             reached: None,
+            is_external: false,
             reader,
             next: None,
             waiting,
@@ -275,13 +278,15 @@ impl Connections {
                 listener,
                 host: host.into(),
             });
+            inbound.is_external = true;
         }
     }
 
-    /// A client has logged in.
+    /// A client has logged in, or its host has named its user.
     pub(crate) fn logged_in(&mut self, conn: Conn, user: String) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
             inbound.user = user.into();
+            inbound.is_external = true;
         }
     }
 
@@ -326,11 +331,10 @@ impl Connections {
         matches!(self.software(conn), "tabmq" | crate::GROUPLESS_SOFTWARE)
     }
 
-    /// False for brokers and for the clients in the cluster's process.
     pub(super) fn is_external(&self, conn: Conn) -> bool {
         self.inbound
             .get(&conn)
-            .is_none_or(|inbound| inbound.reached.is_some())
+            .is_none_or(|inbound| inbound.is_external)
     }
 
     /// A connection was closed. Returns this broker's requests that will get no response.

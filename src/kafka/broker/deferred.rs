@@ -4,6 +4,7 @@
 //! | a request that | waits until | if it is from |
 //! |---|---|---|
 //! | asks for metadata, or names a partition or leader that this broker does not know | the metadata records that have reached this broker are replayed | anyone |
+//! | needs ACLs, after a start or a pause | the metadata is current again | a client that is checked |
 //! | causes the creation of a topic | all brokers have the topic (`propagation`), or its creation has failed | some clients |
 //! | initializes a transactional producer | the coordinator has loaded its partition, and has a producer id | some clients |
 //! | goes on with a transactional producer | the markers of its last transaction are written | some clients |
@@ -12,8 +13,8 @@
 //! "Some clients" are tabmq's own, and all in the profile `test`. The others get the errors that
 //! they expect of Kafka.
 //!
-//! Each wait has a limit, after which the request is served with what there is. No request begins
-//! to wait while the quorum has no leader.
+//! Each wait has a limit, after which the request is served with what there is. Only one that
+//! needs ACLs begins to wait while the quorum has no leader.
 
 use std::collections::VecDeque;
 
@@ -35,6 +36,8 @@ const WAIT_MAX: Duration = Duration::from_millis(200);
 /// The longest wait for clients other than tabmq's in the profile `test`. Their backoff can be as
 /// long.
 const TEST_PROFILE_WAIT_MAX: Duration = Duration::from_secs(1);
+/// The longest wait for ACLs, after which the connection is closed. A login waits as long.
+const ACLS_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// The requests that wait.
 #[derive(Clone, Default)]
@@ -56,11 +59,13 @@ struct Deferred {
     deadline: Instant,
 }
 
-/// What a request waits for. After `Replay`, it may wait for one of the others.
+/// What a request waits for. After `Replay` or `Acls`, it may wait for one of the others.
 #[derive(Clone)]
 enum Wait {
     /// The replay of the metadata log up to this offset.
     Replay(Offset),
+    /// Metadata that is new enough for the authorizer.
+    Acls,
     /// The creation of these topics.
     Topics(Vec<TopicName>),
     /// The coordinator of this group.
@@ -93,13 +98,18 @@ impl Broker {
         let is_ahead = self.replayed < known_end
             && self.quorum.hears_leader()
             && self.needs_newest_metadata(&body);
+        let lacks_acls = self.lacks_acls_for(context.token);
         // A follower has two fetches in flight, and its session needs them in order.
-        if !is_ahead && !self.deferred.by_conn.contains_key(&conn) {
+        if !is_ahead && !lacks_acls && !self.deferred.by_conn.contains_key(&conn) {
             return self.serve_replayed(conn, context, body);
         }
 
-        let wait = Wait::Replay(if is_ahead { known_end } else { Offset::ZERO });
-        let deadline = context.now + WAIT_MAX;
+        let (wait, wait_max) = match (lacks_acls, is_ahead) {
+            (true, _) => (Wait::Acls, ACLS_WAIT_MAX),
+            (false, true) => (Wait::Replay(known_end), WAIT_MAX),
+            (false, false) => (Wait::Replay(Offset::ZERO), WAIT_MAX),
+        };
+        let deadline = context.now + wait_max;
         self.deferred_of(conn).push_back(Deferred {
             context,
             body,
@@ -220,7 +230,7 @@ impl Broker {
 
         let context = RequestContext { now, ..context };
         match wait {
-            Wait::Replay(_) => self.serve_replayed(conn, context, body),
+            Wait::Replay(_) | Wait::Acls => self.serve_replayed(conn, context, body),
             _ => self.serve_here(context, body),
         }
     }
@@ -255,6 +265,7 @@ impl Broker {
         match wait {
             // A new leader may have truncated the log meanwhile.
             Wait::Replay(end) => self.replayed >= self.quorum.known_end_offset().min(*end),
+            Wait::Acls => self.has_current_metadata(),
             Wait::Topics(topics) => topics.iter().all(|topic| {
                 let is_created =
                     self.image.topic_id(topic).is_some() && !self.creating.contains(topic);
@@ -271,6 +282,7 @@ impl Broker {
     fn needs_newest_metadata(&self, request: &Request) -> bool {
         match request {
             Request::Metadata(_)
+            | Request::DescribeAcls(_)
             | Request::DescribeCluster(_)
             | Request::DescribeConfigs(_)
             | Request::FindCoordinator(_)

@@ -17,7 +17,6 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
-use super::metadata::CLUSTER_OPERATIONS;
 use super::{Broker, RequestContext};
 
 /// `EndpointType`.
@@ -64,7 +63,8 @@ impl Broker {
 
         let mut response = DescribeClusterResponse::default();
         if request.include_cluster_authorized_operations {
-            response.cluster_authorized_operations = CLUSTER_OPERATIONS;
+            response.cluster_authorized_operations =
+                self.access.rights(&self.image, token).cluster_operations();
         }
         let response = response
             .with_error_message(None)

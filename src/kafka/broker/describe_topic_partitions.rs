@@ -7,6 +7,7 @@ use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{BrokerId, PartitionIndex, TopicName, check_topic_name};
 use tabmq_controller::PartitionState;
 use tabmq_effects::ReplyToken;
+use tabmq_protocol::acl::ResourceType;
 use tabmq_protocol::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
 };
@@ -15,7 +16,6 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
-use super::metadata::TOPIC_OPERATIONS;
 use super::{Broker, RequestContext};
 
 /// Maximum number of partitions in a response (Kafka's `max.request.partition.size.limit`).
@@ -39,6 +39,7 @@ impl Broker {
                 .reply(token, request.refuse(0, ErrorCode::InvalidRequest, ""));
         }
 
+        let rights = self.access.rights(&self.image, token);
         let mut names: SortedSet<TopicName> = request
             .topics
             .iter()
@@ -49,6 +50,7 @@ impl Broker {
                 .image
                 .topics()
                 .map(|(_, topic)| topic.name.clone())
+                .filter(|name| rights.lists(ResourceType::Topic, name.as_str()))
                 .collect();
         }
 
@@ -71,9 +73,16 @@ impl Broker {
                 0
             };
             let wire_name = messages::TopicName(StrBytes::from_string(name.to_string()));
-            let mut answer = DescribeTopicPartitionsResponseTopic::default()
-                .with_name(Some(wire_name.clone()))
-                .with_topic_authorized_operations(TOPIC_OPERATIONS);
+            let mut answer =
+                DescribeTopicPartitionsResponseTopic::default().with_name(Some(wire_name.clone()));
+            if !rights.permits(ResourceType::Topic, name.as_str()) {
+                answer.error_code = ErrorCode::TopicAuthorizationFailed.code();
+                response.topics.push(answer);
+                continue;
+            }
+
+            answer.topic_authorized_operations =
+                rights.operations(ResourceType::Topic, name.as_str());
             let Some((id, topic)) = self.image.topic_named(&name) else {
                 let unknown = match check_topic_name(name.as_str()) {
                     Ok(()) => ErrorCode::UnknownTopicOrPartition,

@@ -5,7 +5,8 @@
 //!
 //! 1. `serve` checks that clients may use its API. The request then waits while the broker's
 //!    metadata is too old for it (`deferred`).
-//! 2. `serve_client` applies hidden topics, injected faults and the limit on repeated names.
+//! 2. `serve_client` applies the authorizer (`access`), injected faults and the limit on repeated
+//!    names.
 //! 3. `serve_by_controller` takes a request that needs the active controller, and forwards it if
 //!    necessary. Any other request may be deferred once more.
 //! 4. `serve_here` calls the part that serves it.
@@ -18,6 +19,7 @@ use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName};
 use tabmq_controller::{ANONYMOUS, GROUP_VERSION, SHARE_VERSION};
 use tabmq_coordinator::ClientInfo;
 use tabmq_effects::{Call, Reply, ReplyToken, Turn};
+use tabmq_protocol::acl::{Operation, ResourceType};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
 use tabmq_protocol::messages::{
     ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest,
@@ -26,6 +28,7 @@ use tabmq_protocol::{
     Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve,
     StrBytes, caller_of, decode_request,
 };
+use tabmq_replica::ReadRights;
 
 use super::connections::Conn;
 use super::quotas::fetch_bytes_max;
@@ -61,6 +64,7 @@ impl Broker {
         };
 
         if let Some(client) = &client {
+            self.access.begin(token, key, &self.connections, from);
             self.quotas.serves(&self.image, || {
                 (self.connections.user(from), client.client_id.clone())
             });
@@ -137,6 +141,10 @@ impl Broker {
 
     /// Serves a client's request, unless it is refused or an injected fault answers it.
     fn serve_client(&mut self, conn: Conn, context: RequestContext, mut body: Request) {
+        if let Some(reply) = self.authorize(&context, &mut body) {
+            return self.fx.replies.push_back((context.token, reply));
+        }
+
         if let (Some(senders), Some(client), Request::Produce(request)) =
             (&mut self.senders, &context.client, &body)
         {
@@ -144,8 +152,8 @@ impl Broker {
         }
 
         let reply = self
-            .refuse_hidden(&context, &mut body)
-            .or_else(|| self.fault_for(&context, &mut body));
+            .fault_for(&context, &mut body)
+            .or_else(|| self.refuse_without_authorizer(conn, &context, &body));
         if let Some(reply) = reply {
             return self.fx.replies.push_back((context.token, reply));
         }
@@ -282,9 +290,17 @@ impl Broker {
             now,
             fx: &mut self.fx,
         };
-        self.coordinators
-            .groups
-            .handle(turn, token, version, client.unwrap_or_default(), request);
+        let rights = self.access.rights(&self.image, token);
+        let may_describe =
+            |topic: &str| rights.allows(Operation::Describe, ResourceType::Topic, topic);
+        self.coordinators.groups.handle(
+            turn,
+            token,
+            version,
+            client.unwrap_or_default(),
+            rights.is_limited().then_some(&may_describe),
+            request,
+        );
     }
 
     /// Emits an event with the offsets at which a client reads partitions that this broker leads.
@@ -320,9 +336,16 @@ impl Broker {
     /// Serves a client's request that needs the active controller. If that is another broker, the
     /// request is forwarded.
     pub(super) fn serve_by_controller(&mut self, context: RequestContext, body: Request) {
-        // The controller forwards a change of credentials to itself, so that the change is sent
-        // again if it loses its leadership.
-        if self.control.is_active() && !matches!(body, Request::AlterUserScramCredentials(_)) {
+        // The controller forwards a change of credentials or ACLs to itself, so that the change is
+        // sent again if it loses its leadership.
+        if self.control.is_active()
+            && !matches!(
+                body,
+                Request::AlterUserScramCredentials(_)
+                    | Request::CreateAcls(_)
+                    | Request::DeleteAcls(_)
+            )
+        {
             return self.serve_here(context, to_newest_version(body));
         }
 
@@ -468,7 +491,15 @@ impl Serve<FetchRequest, RequestContext, ()> for Broker {
             token,
             version,
         };
-        self.replicas.fetch(call, request, client.is_some());
+        let rights = self.access.rights(&self.image, token);
+        let as_replica = request.replica_id.0.max(request.replica_state.replica_id.0) >= 0;
+        let check = |name: &str, id| rights.check_fetch(name, id, as_replica);
+        let read_rights = rights.stamp().map(|stamp| ReadRights {
+            stamp,
+            check: &check,
+        });
+        self.replicas
+            .fetch(call, request, client.is_some(), read_rights);
     }
 }
 

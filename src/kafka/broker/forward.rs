@@ -207,8 +207,15 @@ fn unwrap_response(
     }
     let (_, response) =
         decode_response(body.key(), context.version, envelope.response_data?).ok()?;
-    // Few clients repeat a change of credentials themselves.
-    let must_repeat = matches!(&response, Response::AlterUserScramCredentials(it)
-        if it.results.iter().any(|it| it.error_code == ErrorCode::NotController.code()));
+    // Few clients repeat a change of credentials or ACLs themselves.
+    let is_lost = |code: i16| code == ErrorCode::NotController.code();
+    let must_repeat = match &response {
+        Response::AlterUserScramCredentials(it) => {
+            it.results.iter().any(|it| is_lost(it.error_code))
+        }
+        Response::CreateAcls(it) => it.results.iter().any(|it| is_lost(it.error_code)),
+        Response::DeleteAcls(it) => it.filter_results.iter().any(|it| is_lost(it.error_code)),
+        _ => false,
+    };
     (!must_repeat).then_some(response)
 }

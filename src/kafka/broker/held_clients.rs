@@ -23,6 +23,7 @@ impl Broker {
         } else if self.connections.holds_clients() {
             // Each kind of reset holds the clients, so the next test begins here.
             self.forget_finished_activity(now);
+            self.access.forget_denials();
         }
         self.connections.hold_clients(except.map(Hold));
         self.serve_waiting(now);

@@ -12,6 +12,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod access;
 mod acls;
 mod additions;
 mod api_versions;
@@ -27,7 +28,7 @@ mod endpoints;
 mod faults;
 mod forward;
 mod held_clients;
-mod hidden_topics;
+mod items;
 mod lifecycle;
 mod log_queries;
 mod logins;
@@ -61,6 +62,7 @@ pub use faults::{Fault, FaultFilters, FaultHit, FaultRule, FaultRules};
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
 pub use progress::{GROUPLESS_SOFTWARE, Probe, Progress};
 pub use senders::Sender;
+pub use tabmq_controller::ANONYMOUS;
 pub use tabmq_replica::Trim;
 pub use test_profile::TEST_PROFILE_CONFIGS;
 pub use trimming::LogList;
@@ -83,6 +85,7 @@ use tabmq_quorum::Quorum;
 use tabmq_replica::{ReplicaManager, Space};
 use tabmq_share::Shares;
 
+use access::Access;
 use additions::WaitingAdditions;
 use connections::{ConnOutput, Connections, RequestSlot, is_poll};
 use control::ControlPlane;
@@ -252,7 +255,7 @@ pub struct Broker {
     markers: Markers,
     shares: Shares,
     metrics: Metrics,
-    hidden_topics: Option<hidden_topics::HiddenTopics>,
+    access: Access,
     senders: Option<Senders>,
     activity: progress::ClientActivity,
     probes: progress::Probes,
@@ -319,6 +322,7 @@ impl Broker {
                 ShareCoordinator::new(&config),
             ),
             lifecycle: Lifecycle::new(rng, now, clean_shutdown),
+            access: Access::new(&config),
             config,
             fx,
             outputs: VecDeque::new(),
@@ -341,7 +345,6 @@ impl Broker {
             markers: Markers::default(),
             shares: Shares::default(),
             metrics: Metrics::default(),
-            hidden_topics: None,
             senders: None,
             activity: progress::ClientActivity::default(),
             probes: progress::Probes::default(),
@@ -733,6 +736,7 @@ impl Broker {
                 .push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
         }
 
+        self.access.report_denials(&mut self.fx);
         while let Some(event) = self.fx.events.pop_front() {
             if !self.is_frequent_in_test_profile(&event) {
                 self.wake(now);
@@ -756,7 +760,7 @@ impl Broker {
         let Some(mut reply) = self.faults.pass(now, token, reply) else {
             return;
         };
-        self.omit_hidden(token, &mut reply);
+        self.access.finish(&self.image, token, &mut reply);
 
         self.note_delivery(now, token, &reply);
         self.metrics.answered(now, token);

@@ -9,6 +9,7 @@ use tabmq_base::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topi
 use tabmq_controller::{ANONYMOUS, PartitionState, Topic};
 use tabmq_coordinator::{ClientInfo, partition_for};
 use tabmq_effects::ReplyToken;
+use tabmq_protocol::acl::ResourceType;
 use tabmq_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use tabmq_protocol::messages::find_coordinator_response::Coordinator;
 use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
@@ -32,16 +33,6 @@ const BY_ID_VERSION: i16 = 12;
 /// One Metadata request creates topics with about this many partitions. The client's next request
 /// creates more.
 const CREATED_PARTITIONS_MAX: usize = 1000;
-
-/// The operations that a client may perform on a topic, one bit each (KIP-430): read, write,
-/// create, delete, alter, describe, describe configs, alter configs. Every client may perform all
-/// of them, as in Kafka without an authorizer.
-pub(super) const TOPIC_OPERATIONS: i32 =
-    1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
-/// The operations that a client may perform on the cluster: create, alter, describe, cluster
-/// action, describe configs, alter configs, idempotent write.
-pub(super) const CLUSTER_OPERATIONS: i32 =
-    1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
 
 /// The client that causes the creation of a topic, and its user.
 #[derive(Clone)]
@@ -77,6 +68,8 @@ impl Broker {
         };
         let may_create =
             request.allow_auto_topic_creation && self.config.auto_create_topics_enable();
+        let rights = self.access.rights(&self.image, token);
+        let refused = ErrorCode::TopicAuthorizationFailed.code();
         let mut topics = Vec::new();
         let mut answered = SortedSet::new();
         let mut missing = Vec::new();
@@ -84,6 +77,7 @@ impl Broker {
             topics.extend(
                 self.image
                     .topics()
+                    .filter(|(_, topic)| rights.lists(ResourceType::Topic, topic.name.as_str()))
                     .map(|(id, topic)| self.describe_topic(id, topic)),
             );
         }
@@ -109,9 +103,20 @@ impl Broker {
                 .with_name(name.cloned())
                 .with_topic_id(id.0)
                 .with_is_internal(internal);
+            let known_name = name
+                .map(|name| name.as_str())
+                .or(found.map(|(_, topic)| topic.name.as_str()));
+            if known_name.is_some_and(|name| !rights.permits(ResourceType::Topic, name)) {
+                topics.push(answer.with_is_internal(false).with_error_code(refused));
+                continue;
+            }
+
             topics.push(match (found, name) {
                 (Some((id, topic)), _) => self.describe_topic(id, topic),
                 (None, None) => answer.with_error_code(ErrorCode::UnknownTopicId.code()),
+                (None, Some(name)) if may_create && !rights.permits_creation(name) => {
+                    answer.with_error_code(refused)
+                }
                 (None, Some(name)) => {
                     let name = name.to_string();
                     let code = match check_topic_name(&name) {
@@ -127,6 +132,22 @@ impl Broker {
                     answer.with_error_code(code.code())
                 }
             });
+        }
+
+        if request.include_topic_authorized_operations {
+            for topic in topics
+                .iter_mut()
+                .filter(|topic| topic.error_code != refused)
+            {
+                if let Some(name) = &topic.name {
+                    topic.topic_authorized_operations =
+                        rights.operations(ResourceType::Topic, name);
+                }
+            }
+        }
+        let mut response = MetadataResponse::default();
+        if request.include_cluster_authorized_operations {
+            response.cluster_authorized_operations = rights.cluster_operations();
         }
 
         if !missing.is_empty() {
@@ -148,16 +169,6 @@ impl Broker {
                     .with_port(i32::from(broker.port))
                     .with_rack(broker.rack.clone().map(StrBytes::from_string))
             });
-        if request.include_topic_authorized_operations {
-            for topic in topics.iter_mut().filter(|topic| topic.name.is_some()) {
-                topic.topic_authorized_operations = TOPIC_OPERATIONS;
-            }
-        }
-
-        let mut response = MetadataResponse::default();
-        if request.include_cluster_authorized_operations {
-            response.cluster_authorized_operations = CLUSTER_OPERATIONS;
-        }
         let response = response
             .with_brokers(brokers.collect())
             .with_cluster_id(Some(StrBytes::from_string(self.config.cluster_id.clone())))
@@ -238,6 +249,7 @@ impl Broker {
         if !request.allow_auto_topic_creation || !self.config.auto_create_topics_enable() {
             return Vec::new();
         }
+        let rights = self.access.rights(&self.image, context.token);
         let named = request
             .topics
             .iter()
@@ -250,6 +262,9 @@ impl Broker {
                 self.image
                     .topic_id(&TopicName::from(name.as_str()))
                     .is_none()
+            })
+            .filter(|name| {
+                rights.permits(ResourceType::Topic, name) && rights.permits_creation(name)
             })
             .collect();
         let missing: Vec<String> = missing.into_iter().collect();

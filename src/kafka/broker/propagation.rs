@@ -1,6 +1,6 @@
-//! The controller answers a change of topics, configs or credentials only when all active brokers
-//! have replayed it. A client can then use the change at any broker, without a refusal and a pause
-//! before its next attempt.
+//! The controller answers a change of topics, configs, credentials or ACLs only when all active
+//! brokers have replayed it. A client can then use the change at any broker, without a refusal and
+//! a pause before its next attempt.
 //!
 //! A broker that replays such a change sends its next heartbeat at once, which tells the controller
 //! its offset.
@@ -17,9 +17,9 @@ use super::{Broker, Origin};
 /// The longest wait after a change of topics or configs. It is short, because clients cope with a
 /// broker that is behind.
 const WAIT_MAX: Duration = Duration::from_millis(100);
-/// The longest wait after a change of credentials, for a broker that is active but does not report
-/// its progress. It is long, because clients give up after a refused login.
-const CREDENTIALS_WAIT_MAX: Duration = Duration::from_secs(2);
+/// The longest wait after a change of credentials or ACLs, for a broker that is active but does not
+/// report its progress. It is long, because clients give up after a refusal.
+const ACCESS_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// At the controller: the responses to committed changes that some broker may not have replayed
 /// yet.
@@ -68,6 +68,8 @@ pub(super) fn waits_for_propagation(request: &ControllerRequest) -> bool {
             | ControllerRequest::AlterConfigs(_)
             | ControllerRequest::IncrementalAlterConfigs(_)
             | ControllerRequest::AlterUserScramCredentials(_)
+            | ControllerRequest::CreateAcls(_)
+            | ControllerRequest::DeleteAcls(_)
     )
 }
 
@@ -78,7 +80,16 @@ pub(super) fn is_propagated_record(record: &MetadataRecord) -> bool {
         MetadataRecord::Partition { .. }
             | MetadataRecord::RemoveTopic { .. }
             | MetadataRecord::Config { .. }
-            | MetadataRecord::Credential(_)
+    ) || changes_access(record)
+}
+
+/// True for the records of credentials and ACLs.
+pub(super) fn changes_access(record: &MetadataRecord) -> bool {
+    matches!(
+        record,
+        MetadataRecord::Credential(_)
+            | MetadataRecord::Acl { .. }
+            | MetadataRecord::RemoveAcl { .. }
     )
 }
 
@@ -91,11 +102,11 @@ impl Broker {
         records: &[MetadataRecord],
     ) -> ReplyToken {
         let log_end = Offset(self.quorum.log_end_offset().0 + records.len() as i64);
-        if let [MetadataRecord::Credential(_), ..] = records {
+        if records.first().is_some_and(changes_access) {
             return self.token(Origin::Propagating {
                 outer,
                 end: log_end,
-                wait: CREDENTIALS_WAIT_MAX,
+                wait: ACCESS_WAIT_MAX,
             });
         }
 

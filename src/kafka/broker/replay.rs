@@ -17,7 +17,7 @@ use tabmq_quorum::{Committed, Snapshot};
 use tabmq_replica::{LiveBroker, PartitionSpec};
 
 use super::Broker;
-use super::propagation::is_propagated_record;
+use super::propagation::{changes_access, is_propagated_record};
 
 impl Broker {
     /// Replays the newly committed records, and acts on the changes.
@@ -102,6 +102,7 @@ impl Broker {
         self.replay(&snapshot.bytes);
         self.replayed = snapshot.id.end;
         self.unapplied.between(&before, &self.image);
+        self.rights_changed();
     }
 
     fn replay(&mut self, bytes: &Bytes) {
@@ -128,8 +129,11 @@ impl Broker {
                     );
                 };
                 self.image.replay(&decoded, &mut self.unapplied);
+                if let MetadataRecord::Acl { .. } | MetadataRecord::RemoveAcl { .. } = decoded {
+                    self.rights_changed();
+                }
 
-                let must_report = matches!(decoded, MetadataRecord::Credential(_))
+                let must_report = changes_access(&decoded)
                     || (is_propagated_record(&decoded)
                         && self.caught_up
                         && !self.control.is_active());

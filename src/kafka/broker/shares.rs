@@ -72,7 +72,9 @@ impl Broker {
 
 impl Serve<ShareFetchRequest, RequestContext, ()> for Broker {
     fn serve(&mut self, request: ShareFetchRequest, context: RequestContext) {
-        let skipped = self.faults.failed_partitions(context.token);
+        let refused = self.access.failures(context.token);
+        let failures = refused.iter().chain(self.faults.failures(context.token));
+        let skipped = failures.filter_map(|it| it.target.log()).collect();
         let now = context.now;
         let requester = self.requester_of(context);
         self.with_shares(now, |shares, cx| {

@@ -8,6 +8,7 @@ use tabmq_base::types::{
 };
 use tabmq_sasl::users;
 
+use super::acl_index::Acls;
 use super::credential_record::CredentialRecord;
 use super::partition::PartitionState;
 use super::quotas::{QuotaEntity, QuotaValue};
@@ -124,6 +125,7 @@ pub struct MetadataImage {
     disabled_features: SortedSet<String>,
     quotas: SortedMap<QuotaEntity, SortedMap<String, QuotaValue>>,
     credentials: users::Changes,
+    acls: Acls,
     next_producer_id: ProducerId,
     /// The topics by their `collision_key`.
     collisions: SortedMap<String, TopicName>,
@@ -232,6 +234,8 @@ impl MetadataImage {
             }
             MetadataRecord::ProducerIds { next, .. } => self.next_producer_id = *next,
             MetadataRecord::Credential(record) => self.replay_credential(record),
+            MetadataRecord::Acl { id, acl } => self.acls.insert(*id, acl.clone()),
+            MetadataRecord::RemoveAcl { id } => self.acls.remove(*id),
             MetadataRecord::NoOp => {}
         }
     }
@@ -452,6 +456,11 @@ impl MetadataImage {
     /// The quotas of clients.
     pub fn quotas(&self) -> &SortedMap<QuotaEntity, SortedMap<String, QuotaValue>> {
         &self.quotas
+    }
+
+    /// The ACLs. They are kept even while the brokers have no authorizer.
+    pub fn acls(&self) -> &Acls {
+        &self.acls
     }
 
     /// The stored changes of users' SCRAM credentials.

@@ -7,6 +7,9 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod acl;
+mod acl_index;
+mod acl_requests;
 mod best_log;
 mod brokers;
 mod change;
@@ -41,6 +44,8 @@ use tabmq_base::types::{BrokerId, LogId, Offset, PartitionIndex, TopicName};
 use tabmq_protocol::{Response, StrBytes};
 use tabmq_sasl::users::ConfiguredUsers;
 
+pub use acl::{Acl, Identity};
+pub use acl_index::Acls;
 pub use credential_record::CredentialRecord;
 pub use features::{ELR_FEATURE, FEATURES, Feature, GROUP_VERSION, KRAFT_FEATURE, SHARE_VERSION};
 pub use image::{BrokerRegistration, Changes, MetadataImage, Topic};

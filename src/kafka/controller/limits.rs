@@ -31,6 +31,11 @@ const CONFIGS_MAX: usize = 1000;
 /// cluster stays below the quorum's limit.
 const SETTINGS_BYTES_MAX: usize = 32 * 1024 * 1024;
 
+/// The most ACLs of a cluster.
+const ACLS_MAX: usize = 100_000;
+/// The most bytes of all ACLs. A response with all of them fits into a frame between brokers.
+pub(super) const ACL_BYTES_MAX: usize = 12 * 1024 * 1024;
+
 /// See `session_grace`.
 const GRACE_PER_1000_REPLICAS: Duration = Duration::from_millis(100);
 
@@ -103,6 +108,13 @@ impl MetadataImage {
             "A cluster",
             "replicas of partitions",
         )
+    }
+
+    /// Checks that there is room for one more ACL of this size.
+    pub(super) fn check_acl_room(&self, bytes: usize) -> Result<(), Refusal> {
+        at_most(self.acls().count() + 1, ACLS_MAX, "A cluster", "ACLs")?;
+        let total = self.acls().bytes() + bytes;
+        at_most(total, ACL_BYTES_MAX, "A cluster", "bytes of ACLs")
     }
 
     /// Checks that configs or quotas of `after` bytes may replace some of `before` bytes.

@@ -10,6 +10,7 @@ use tabmq_base::types::{
 };
 use tabmq_protocol::compact::{Malformed, Reader, Writer};
 
+use super::acl::Acl;
 use super::credential_record::{self, CredentialRecord};
 use super::partition::{PartitionChange, PartitionState};
 use super::quotas::{QuotaEntity, QuotaValue};
@@ -129,6 +130,18 @@ pub enum MetadataRecord {
         /// True if the broker's controlled shutdown begins.
         in_controlled_shutdown: bool,
     },
+    /// AccessControlEntryRecord (18), version 0.
+    Acl {
+        /// The id by which it is removed.
+        id: Uuid,
+        /// The new ACL.
+        acl: Acl,
+    },
+    /// RemoveAccessControlEntryRecord (19), version 0.
+    RemoveAcl {
+        /// The ACL's id.
+        id: Uuid,
+    },
     /// NoOpRecord (20), version 0.
     NoOp,
 }
@@ -219,6 +232,8 @@ impl MetadataRecord {
             MetadataRecord::ClientQuota { .. } => (14, 0),
             MetadataRecord::ProducerIds { .. } => (15, 0),
             MetadataRecord::BrokerRegistrationChange { .. } => (17, 1),
+            MetadataRecord::Acl { .. } => (18, 0),
+            MetadataRecord::RemoveAcl { .. } => (19, 0),
             MetadataRecord::NoOp => (20, 0),
         }
     }
@@ -379,6 +394,15 @@ impl MetadataRecord {
                 }
                 w.tagged(tags);
             }
+            MetadataRecord::Acl { id, acl } => {
+                w.uuid(*id);
+                acl.write(w);
+                w.no_tags();
+            }
+            MetadataRecord::RemoveAcl { id } => {
+                w.uuid(*id);
+                w.no_tags();
+            }
             MetadataRecord::NoOp => w.no_tags(),
         }
     }
@@ -422,6 +446,11 @@ impl MetadataRecord {
                 next: ProducerId(r.i64()?),
             }),
             (17, 1) => read_registration_change(&mut r),
+            (18, 0) => Ok(MetadataRecord::Acl {
+                id: r.uuid()?,
+                acl: Acl::read(&mut r)?,
+            }),
+            (19, 0) => Ok(MetadataRecord::RemoveAcl { id: r.uuid()? }),
             (20, 0) => Ok(MetadataRecord::NoOp),
             _ => Err(Malformed),
         }

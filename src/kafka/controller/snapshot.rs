@@ -106,6 +106,10 @@ impl MetadataImage {
             });
         }
         records.extend(self.credential_records().map(MetadataRecord::Credential));
+        records.extend(self.acls().iter().map(|(acl, id)| MetadataRecord::Acl {
+            id,
+            acl: acl.clone(),
+        }));
         records
     }
 }

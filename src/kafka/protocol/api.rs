@@ -1,10 +1,11 @@
 //! The API table. It has each API's versions, its callers, the part of the broker that serves it,
-//! the field with its timeout, and the form of its error response.
+//! the field with its timeout, the form of its error response, and the rights that it needs.
 //!
 //! A row is
 //!
 //! ```text
-//! KEY Name first..=last from CALLER error SHAPE [within FIELD] [up_to LIMIT];
+//! KEY Name first..=last from CALLER error SHAPE [within FIELD] [up_to LIMIT]
+//!     needs [OPERATION RESOURCE, …] [or OPERATION];
 //! ```
 //!
 //! under the heading of the part that serves it. `CALLER` is `client`, `peer` (another broker) or
@@ -12,10 +13,12 @@
 //! `code_and_message` also has `error_message`, and `each` is a hand-written [`Refuse`] that
 //! repeats the error for each thing the request names. `FIELD` is the request's own timeout in ms.
 //! `LIMIT` is the largest request in bytes, if that is less than the limit of all frames.
+//! `needs` is what an authorizer checks ([`Needs`]), and `or` is an operation on the cluster.
 //!
 //! The broker does not compile until the part implements [`Serve`] for each of its requests. The
 //! group coordinator has a `match` instead.
 
+use super::acl::{Needs, Operation, ResourceType};
 use super::codec::{Message, Record};
 use super::messages::*;
 use super::{ErrorCode, StrBytes};
@@ -72,7 +75,8 @@ macro_rules! apis {
         $(#[$part_doc:meta])*
         $part:ident $part_request:ident {
             $($key:literal $name:ident $min:literal ..= $max:literal
-                from $caller:ident error $shape:ident $(within $timeout:ident)? $(up_to $limit:ident)?;)*
+                from $caller:ident error $shape:ident $(within $timeout:ident)? $(up_to $limit:ident)?
+                needs [$($operation:ident $resource:ident),*] $(or $instead:ident)?;)*
         }
     )*) => { pastey::paste! {
         /// The APIs served.
@@ -84,6 +88,16 @@ macro_rules! apis {
             /// Its name in Kafka's protocol guide, such as `Produce`.
             pub fn name(self) -> &'static str {
                 match self { $($(ApiKey::$name => stringify!($name),)*)* }
+            }
+
+            /// The rights that its requests need, if the broker has an authorizer.
+            pub fn needs(self) -> Needs {
+                match self {
+                    $($(ApiKey::$name => Needs {
+                        each: &[$((Operation::$operation, ResourceType::$resource)),*],
+                        or_cluster: apis!(@instead $($instead)?),
+                    },)*)*
+                }
             }
 
             /// The size of its largest request, in bytes.
@@ -231,6 +245,8 @@ macro_rules! apis {
     (@caller client) => { Caller::Client };
     (@caller peer) => { Caller::Peer };
     (@caller any) => { Caller::Any };
+    (@instead) => { None };
+    (@instead $operation:ident) => { Some(Operation::$operation) };
     (@limit) => { usize::MAX };
     (@limit $limit:ident) => { $limit };
     (@timeout $body:ident) => { None };
@@ -291,104 +307,183 @@ pub enum Caller {
 apis! {
     /// Any broker serves these from its memory, or routes them itself (Fetch).
     Broker BrokerRequest {
-        1 Fetch 4..=18 from any error each;
-        3 Metadata 0..=13 from client error each;
-        10 FindCoordinator 0..=6 from client error each;
-        18 ApiVersions 0..=5 from client error each;
-        22 InitProducerId 0..=5 from client error code;
-        24 AddPartitionsToTxn 0..=5 from any error each;
-        32 DescribeConfigs 1..=4 from client error each;
-        60 DescribeCluster 0..=2 from client error code_and_message;
-        74 ListConfigResources 0..=1 from client error code;
-        75 DescribeTopicPartitions 0..=0 from client error each;
-        50 DescribeUserScramCredentials 0..=0 from client error code_and_message;
-        48 DescribeClientQuotas 0..=1 from client error each;
-        0 Produce 3..=13 from any error each within timeout_ms;
-        28 TxnOffsetCommit 0..=6 from client error each;
-        78 ShareFetch 1..=2 from client error code_and_message;
-        79 ShareAcknowledge 1..=2 from client error code_and_message;
-        90 DescribeShareGroupOffsets 0..=1 from any error each;
-        91 AlterShareGroupOffsets 0..=0 from client error code_and_message;
-        92 DeleteShareGroupOffsets 0..=0 from client error code_and_message;
-        17 SaslHandshake 0..=1 from client error code up_to SECURITY_BYTES_MAX;
-        36 SaslAuthenticate 0..=2 from client error code_and_message up_to SECURITY_BYTES_MAX;
-        29 DescribeAcls 1..=3 from client error code_and_message up_to SECURITY_BYTES_MAX;
-        30 CreateAcls 1..=3 from client error each up_to SECURITY_BYTES_MAX;
-        31 DeleteAcls 1..=3 from client error each up_to SECURITY_BYTES_MAX;
-        58 Envelope 0..=0 from peer error code;
+        1 Fetch 4..=18 from any error each
+            needs [Read Topic];
+        3 Metadata 0..=13 from client error each
+            needs [Describe Topic];
+        10 FindCoordinator 0..=6 from client error each
+            needs [Describe Group, Describe TransactionalId];
+        18 ApiVersions 0..=5 from client error each
+            needs [];
+        22 InitProducerId 0..=5 from client error code
+            needs [Write TransactionalId];
+        24 AddPartitionsToTxn 0..=5 from any error each
+            needs [Write TransactionalId, Write Topic];
+        32 DescribeConfigs 1..=4 from client error each
+            needs [DescribeConfigs Topic, DescribeConfigs Group, DescribeConfigs Cluster];
+        60 DescribeCluster 0..=2 from client error code_and_message
+            needs [];
+        74 ListConfigResources 0..=1 from client error code
+            needs [DescribeConfigs Cluster];
+        75 DescribeTopicPartitions 0..=0 from client error each
+            needs [Describe Topic];
+        50 DescribeUserScramCredentials 0..=0 from client error each
+            needs [Describe Cluster];
+        48 DescribeClientQuotas 0..=1 from client error each
+            needs [DescribeConfigs Cluster];
+        0 Produce 3..=13 from any error each within timeout_ms
+            needs [Write TransactionalId, Write Topic];
+        28 TxnOffsetCommit 0..=6 from client error each
+            needs [Write TransactionalId, Read Group, Read Topic];
+        78 ShareFetch 1..=2 from client error code_and_message
+            needs [Read Group, Read Topic];
+        79 ShareAcknowledge 1..=2 from client error code_and_message
+            needs [Read Group, Read Topic];
+        90 DescribeShareGroupOffsets 0..=1 from any error each
+            needs [Describe Group, Describe Topic];
+        91 AlterShareGroupOffsets 0..=0 from client error code_and_message
+            needs [Read Group, Read Topic];
+        92 DeleteShareGroupOffsets 0..=0 from client error code_and_message
+            needs [Delete Group, Read Topic];
+        17 SaslHandshake 0..=1 from client error code up_to SECURITY_BYTES_MAX
+            needs [];
+        36 SaslAuthenticate 0..=2 from client error code_and_message up_to SECURITY_BYTES_MAX
+            needs [];
+        29 DescribeAcls 1..=3 from client error code_and_message up_to SECURITY_BYTES_MAX
+            needs [Describe Cluster];
+        58 Envelope 0..=0 from peer error code
+            needs [ClusterAction Cluster];
     }
     /// Any broker serves these for the replicas that it hosts.
     Replicas ReplicaRequest {
-        2 ListOffsets 1..=11 from any error each;
-        21 DeleteRecords 0..=2 from client error each within timeout_ms;
-        23 OffsetForLeaderEpoch 2..=4 from any error each;
-        34 AlterReplicaLogDirs 1..=2 from client error each;
-        35 DescribeLogDirs 1..=5 from client error code;
-        61 DescribeProducers 0..=0 from client error each;
-        27 WriteTxnMarkers 1..=2 from any error each;
+        2 ListOffsets 1..=11 from any error each
+            needs [Describe Topic];
+        21 DeleteRecords 0..=2 from client error each within timeout_ms
+            needs [Delete Topic];
+        23 OffsetForLeaderEpoch 2..=4 from any error each
+            needs [Describe Topic] or ClusterAction;
+        34 AlterReplicaLogDirs 1..=2 from client error each
+            needs [Alter Cluster];
+        35 DescribeLogDirs 1..=5 from client error code
+            needs [Describe Cluster];
+        61 DescribeProducers 0..=0 from client error each
+            needs [Read Topic];
+        27 WriteTxnMarkers 1..=2 from any error each
+            needs [ClusterAction Cluster] or Alter;
     }
     /// The group coordinator of the group.
     Groups GroupRequest {
-        8 OffsetCommit 2..=10 from client error each;
-        9 OffsetFetch 1..=10 from client error each;
-        11 JoinGroup 0..=9 from client error each;
-        12 Heartbeat 0..=4 from client error code;
-        13 LeaveGroup 0..=5 from client error code;
-        14 SyncGroup 0..=5 from client error code;
-        15 DescribeGroups 0..=6 from client error each;
-        16 ListGroups 0..=5 from client error code;
-        42 DeleteGroups 0..=3 from client error each;
-        47 OffsetDelete 0..=0 from client error code;
-        68 ConsumerGroupHeartbeat 0..=1 from client error code_and_message;
-        69 ConsumerGroupDescribe 0..=1 from client error each;
-        76 ShareGroupHeartbeat 1..=1 from client error code_and_message;
-        77 ShareGroupDescribe 1..=1 from client error each;
+        8 OffsetCommit 2..=10 from client error each
+            needs [Read Group, Read Topic];
+        9 OffsetFetch 1..=10 from client error each
+            needs [Describe Group, Describe Topic];
+        11 JoinGroup 0..=9 from client error each
+            needs [Read Group];
+        12 Heartbeat 0..=4 from client error code
+            needs [Read Group];
+        13 LeaveGroup 0..=5 from client error code
+            needs [Read Group];
+        14 SyncGroup 0..=5 from client error code
+            needs [Read Group];
+        15 DescribeGroups 0..=6 from client error each
+            needs [Describe Group];
+        16 ListGroups 0..=5 from client error code
+            needs [Describe Group] or Describe;
+        42 DeleteGroups 0..=3 from client error each
+            needs [Delete Group];
+        47 OffsetDelete 0..=0 from client error code
+            needs [Delete Group, Read Topic];
+        68 ConsumerGroupHeartbeat 0..=1 from client error code_and_message
+            needs [Read Group, Describe Topic];
+        69 ConsumerGroupDescribe 0..=1 from client error each
+            needs [Describe Group, Describe Topic];
+        76 ShareGroupHeartbeat 1..=1 from client error code_and_message
+            needs [Read Group, Describe Topic];
+        77 ShareGroupDescribe 1..=1 from client error each
+            needs [Describe Group, Describe Topic];
     }
     /// The coordinator of the transactional id.
     Transactions TransactionRequest {
-        25 AddOffsetsToTxn 0..=4 from client error code;
-        26 EndTxn 0..=5 from client error code;
-        65 DescribeTransactions 0..=0 from client error each;
-        66 ListTransactions 0..=2 from client error code;
+        25 AddOffsetsToTxn 0..=4 from client error code
+            needs [Write TransactionalId, Read Group];
+        26 EndTxn 0..=5 from client error code
+            needs [Write TransactionalId];
+        65 DescribeTransactions 0..=0 from client error each
+            needs [Describe TransactionalId, Describe Topic];
+        66 ListTransactions 0..=2 from client error code
+            needs [Describe TransactionalId];
     }
     /// The share coordinator of the group's partition. The partition's leader and the group
     /// coordinator are its clients.
     Shares ShareRequest {
-        83 InitializeShareGroupState 0..=0 from any error each;
-        84 ReadShareGroupState 0..=0 from any error each;
-        85 WriteShareGroupState 0..=1 from any error each;
-        86 DeleteShareGroupState 0..=0 from any error each;
-        87 ReadShareGroupStateSummary 0..=1 from any error each;
+        83 InitializeShareGroupState 0..=0 from any error each
+            needs [ClusterAction Cluster];
+        84 ReadShareGroupState 0..=0 from any error each
+            needs [ClusterAction Cluster];
+        85 WriteShareGroupState 0..=1 from any error each
+            needs [ClusterAction Cluster];
+        86 DeleteShareGroupState 0..=0 from any error each
+            needs [ClusterAction Cluster];
+        87 ReadShareGroupStateSummary 0..=1 from any error each
+            needs [ClusterAction Cluster];
     }
     /// The active controller. Other brokers forward a client's request to it (KIP-590).
     Controller ControllerRequest {
-        19 CreateTopics 2..=7 from client error each within timeout_ms;
-        20 DeleteTopics 1..=6 from client error each within timeout_ms;
-        33 AlterConfigs 0..=2 from client error each;
-        37 CreatePartitions 0..=3 from client error each within timeout_ms;
-        43 ElectLeaders 0..=2 from client error each within timeout_ms;
-        44 IncrementalAlterConfigs 0..=1 from client error each;
-        45 AlterPartitionReassignments 0..=1 from client error code_and_message within timeout_ms;
-        46 ListPartitionReassignments 0..=0 from client error code_and_message within timeout_ms;
-        49 AlterClientQuotas 0..=1 from client error each;
-        51 AlterUserScramCredentials 0..=0 from client error each up_to SECURITY_BYTES_MAX;
-        57 UpdateFeatures 0..=2 from client error code_and_message within timeout_ms;
-        64 UnregisterBroker 0..=0 from client error code_and_message;
-        56 AlterPartition 2..=3 from peer error code;
-        62 BrokerRegistration 0..=4 from peer error code;
-        63 BrokerHeartbeat 0..=1 from peer error code;
-        67 AllocateProducerIds 0..=0 from peer error code;
+        19 CreateTopics 2..=7 from client error each within timeout_ms
+            needs [Create Topic] or Create;
+        20 DeleteTopics 1..=6 from client error each within timeout_ms
+            needs [Delete Topic] or Delete;
+        33 AlterConfigs 0..=2 from client error each
+            needs [AlterConfigs Topic, AlterConfigs Group, AlterConfigs Cluster];
+        37 CreatePartitions 0..=3 from client error each within timeout_ms
+            needs [Alter Topic];
+        43 ElectLeaders 0..=2 from client error each within timeout_ms
+            needs [Alter Cluster];
+        44 IncrementalAlterConfigs 0..=1 from client error each
+            needs [AlterConfigs Topic, AlterConfigs Group, AlterConfigs Cluster];
+        45 AlterPartitionReassignments 0..=1 from client error each within timeout_ms
+            needs [Alter Cluster];
+        46 ListPartitionReassignments 0..=0 from client error code_and_message within timeout_ms
+            needs [Describe Cluster];
+        49 AlterClientQuotas 0..=1 from client error each
+            needs [AlterConfigs Cluster];
+        51 AlterUserScramCredentials 0..=0 from client error each up_to SECURITY_BYTES_MAX
+            needs [Alter Cluster];
+        30 CreateAcls 1..=3 from client error each up_to SECURITY_BYTES_MAX
+            needs [Alter Cluster];
+        31 DeleteAcls 1..=3 from client error each up_to SECURITY_BYTES_MAX
+            needs [Alter Cluster];
+        57 UpdateFeatures 0..=2 from client error code_and_message within timeout_ms
+            needs [Alter Cluster];
+        64 UnregisterBroker 0..=0 from client error code_and_message
+            needs [Alter Cluster];
+        56 AlterPartition 2..=3 from peer error code
+            needs [ClusterAction Cluster];
+        62 BrokerRegistration 0..=4 from peer error code
+            needs [ClusterAction Cluster];
+        63 BrokerHeartbeat 0..=1 from peer error code
+            needs [ClusterAction Cluster];
+        67 AllocateProducerIds 0..=0 from peer error code
+            needs [ClusterAction Cluster];
     }
     /// The metadata quorum. A client's request is served by the quorum's leader, and forwarded to
     /// it.
     Quorum QuorumRequest {
-        55 DescribeQuorum 0..=2 from client error code_and_message;
-        80 AddRaftVoter 0..=1 from client error code_and_message within timeout_ms;
-        81 RemoveRaftVoter 0..=0 from client error code_and_message;
-        82 UpdateRaftVoter 0..=0 from peer error code;
-        59 FetchSnapshot 0..=1 from peer error code;
-        52 Vote 0..=2 from peer error code;
-        53 BeginQuorumEpoch 0..=1 from peer error code;
-        54 EndQuorumEpoch 0..=1 from peer error code;
+        55 DescribeQuorum 0..=2 from client error code_and_message
+            needs [Describe Cluster];
+        80 AddRaftVoter 0..=1 from client error code_and_message within timeout_ms
+            needs [Alter Cluster];
+        81 RemoveRaftVoter 0..=0 from client error code_and_message
+            needs [Alter Cluster];
+        82 UpdateRaftVoter 0..=0 from peer error code
+            needs [ClusterAction Cluster];
+        59 FetchSnapshot 0..=1 from peer error code
+            needs [ClusterAction Cluster];
+        52 Vote 0..=2 from peer error code
+            needs [ClusterAction Cluster];
+        53 BeginQuorumEpoch 0..=1 from peer error code
+            needs [ClusterAction Cluster];
+        54 EndQuorumEpoch 0..=1 from peer error code
+            needs [ClusterAction Cluster];
     }
 }

@@ -8,6 +8,7 @@
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
 mod aborted;
+pub mod acl;
 mod api;
 pub mod batch;
 pub mod checksum;

@@ -7,6 +7,9 @@ use super::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnTopicResult,
 };
 use super::messages::alter_configs_response::AlterConfigsResourceResponse as Altered;
+use super::messages::alter_partition_reassignments_response::{
+    ReassignablePartitionResponse, ReassignableTopicResponse,
+};
 use super::messages::alter_replica_log_dirs_response::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,
 };
@@ -26,6 +29,7 @@ use super::messages::describe_groups_response::DescribedGroup;
 use super::messages::describe_producers_response as producers;
 use super::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponseTopic;
 use super::messages::describe_transactions_response::TransactionState;
+use super::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResult;
 use super::messages::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
 use super::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use super::messages::find_coordinator_response::Coordinator;
@@ -684,6 +688,43 @@ impl Refuse for ElectLeadersRequest {
         ElectLeadersResponse::default()
             .with_error_code(error.code())
             .with_replica_election_results(topics.collect())
+    }
+}
+
+impl Refuse for AlterPartitionReassignmentsRequest {
+    type Answer = AlterPartitionReassignmentsResponse;
+
+    fn refuse(&self, _: i16, error: ErrorCode, message: &str) -> Self::Answer {
+        let topics = self.topics.iter().map(|topic| {
+            let partitions = topic.partitions.iter().map(|partition| {
+                ReassignablePartitionResponse::default()
+                    .with_partition_index(partition.partition_index)
+                    .with_error_code(error.code())
+                    .with_error_message(Some(text(message)))
+            });
+            ReassignableTopicResponse::default()
+                .with_name(topic.name.clone())
+                .with_partitions(partitions.collect())
+        });
+        Self::Answer::default()
+            .with_error_code(error.code())
+            .with_error_message(Some(text(message)))
+            .with_responses(topics.collect())
+    }
+}
+
+impl Refuse for DescribeUserScramCredentialsRequest {
+    type Answer = DescribeUserScramCredentialsResponse;
+
+    /// As in Kafka, the results have no names.
+    fn refuse(&self, _: i16, error: ErrorCode, message: &str) -> Self::Answer {
+        let refused = DescribeUserScramCredentialsResult::default()
+            .with_error_code(error.code())
+            .with_error_message(Some(text(message)));
+        Self::Answer::default()
+            .with_error_code(error.code())
+            .with_error_message(Some(text(message)))
+            .with_results(vec![refused; self.users.as_ref().map_or(0, Vec::len)])
     }
 }
 

@@ -28,6 +28,7 @@ pub use maintenance::checkpoint::HIGH_WATERMARK_CHECKPOINT_KEY;
 pub use maintenance::trimming::{LedLog, Trim};
 pub use manager::ReplicaManager;
 pub use reads::describe::Space;
+pub use reads::fetch_entry::ReadRights;
 pub use state::spec::{
     LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange,
 };

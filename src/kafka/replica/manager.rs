@@ -37,6 +37,7 @@ use super::maintenance::trimming::{self, LedLog, Trim};
 use super::maintenance::{compaction, damage, flushing, isr_checks, loss};
 use super::reads::describe::{self, Space};
 use super::reads::fetch::Fetches;
+use super::reads::fetch_entry::ReadRights;
 use super::reads::list_offsets::{self, Lookups};
 use super::reads::local::LocalReads;
 use super::state::partition::AffectedRequests;
@@ -494,11 +495,17 @@ impl ReplicaManager {
     }
 
     /// Serves a Fetch. `from_client`: false for a request of a broker, which may be a follower.
-    pub fn fetch(&mut self, mut call: Call<'_>, request: FetchRequest, from_client: bool) {
+    pub fn fetch(
+        &mut self,
+        mut call: Call<'_>,
+        request: FetchRequest,
+        from_client: bool,
+        rights: Option<ReadRights<'_>>,
+    ) {
         let bytes_max = request.max_bytes;
-        let Some(fetch) = self
-            .fetches
-            .accept(&self.replicas, &mut call, request, from_client)
+        let Some(fetch) =
+            self.fetches
+                .accept(&self.replicas, &mut call, request, from_client, rights)
         else {
             return;
         };

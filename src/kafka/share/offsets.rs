@@ -730,6 +730,7 @@ impl Context<'_> {
             token,
             version,
             client.unwrap_or_default(),
+            None,
             request.into(),
         );
     }

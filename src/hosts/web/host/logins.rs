@@ -1,8 +1,9 @@
-//! A broker's users, and the randomness of their logins.
+//! A broker's users and their rights, and the randomness of their logins.
 
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
+use tabmq_protocol::acl::{Operation, ResourceType};
 use tabmq_sasl::server::Nonce;
 use tabmq_sasl::users::ConfiguredUsers;
 use tabmq_sasl::{Mechanism, Secret};
@@ -30,6 +31,28 @@ impl BrokerHost {
     #[wasm_bindgen(js_name = hideQueueTopics)]
     pub fn hide_queue_topics(&self, streams: Vec<String>) {
         self.inner.broker.borrow_mut().hide_queue_topics(streams);
+    }
+
+    /// Asks the authorizer about a user of another port. The operation and the type have Kafka's
+    /// numbers.
+    #[wasm_bindgen(js_name = isAllowed)]
+    pub fn is_allowed(
+        &self,
+        user: &str,
+        address: &str,
+        operation: i8,
+        resource_type: i8,
+        name: &str,
+    ) -> bool {
+        let mut is_allowed = false;
+        if let Some(action) =
+            Operation::from_code(operation).zip(ResourceType::from_code(resource_type))
+        {
+            self.inner.turn(|broker, now| {
+                is_allowed = broker.is_allowed(now, user, address, action, name)
+            });
+        }
+        is_allowed
     }
 
     /// Sets the users that have passwords: a list of `[name, password]`, or of

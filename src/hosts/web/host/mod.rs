@@ -224,7 +224,8 @@ impl BrokerHost {
     /// also reports the bytes that it has read: see `clients`.
     ///
     /// `listener` is the number of the client's listener, 0 by default. `login` is `required`, or
-    /// `optional` for a client that may log in but doesn't have to.
+    /// `optional` for a client that may log in but doesn't have to. `user` is the name from its
+    /// certificate, which a login replaces.
     #[wasm_bindgen(js_name = connectClient)]
     pub fn connect_client(
         &self,
@@ -233,8 +234,12 @@ impl BrokerHost {
         reached: Option<String>,
         listener: Option<u8>,
         login: Option<String>,
+        user: Option<String>,
     ) {
         let conn = self.open_client(port, host, reached, listener.unwrap_or(0));
+        if let Some(user) = user {
+            self.inner.broker.borrow_mut().set_user(conn, user);
+        }
         match login.as_deref() {
             None => {}
             Some("optional") => self

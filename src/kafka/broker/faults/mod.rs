@@ -3,32 +3,29 @@
 //!
 //! The host keeps the faults, because all brokers count down the same ones. An error for one
 //! partition, or for one group of a batched request, takes that part out of the request
-//! (`requests`). The broker serves the rest as usual, and the part returns in the response with its
-//! error (`responses`).
+//! (`items`).
 
 mod causes;
-mod requests;
-mod responses;
+mod filters;
 mod rule;
-mod share_fetch;
-mod target;
 
 use bytes::Bytes;
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
-use tabmq_base::types::{LogId, TopicId, TopicName, Uuid};
+use tabmq_base::types::{TopicId, TopicName};
 use tabmq_effects::{Reply, ReplyToken};
-use tabmq_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
-use tabmq_protocol::messages::{FetchRequest, FetchResponse};
+use tabmq_protocol::messages::FetchResponse;
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-pub use requests::FaultFilters;
+pub use filters::FaultFilters;
 pub use rule::{Fault, FaultHit, FaultRule, FaultRules};
 
+use super::items::{self, Failure, Target, Topic};
 use super::{Broker, RequestContext};
-pub(super) use responses::MESSAGE;
-use target::{Failure, Target, Topic};
+
+/// The message of an injected error, in the responses that have one.
+pub(super) const MESSAGE: &str = "An injected fault.";
 
 /// The faults of one request.
 #[derive(Debug, Clone, Default)]
@@ -79,14 +76,7 @@ impl Faults {
         let Some(InjectedFaults { failures, rest }) = self.served.remove(&token) else {
             return Some(reply);
         };
-        match (&mut reply, failures.first()) {
-            (Reply::Response(response), _) => {
-                failures.iter().for_each(|it| responses::add(response, it))
-            }
-            // As in Kafka, a producer with acks=0 learns of an error by losing its connection.
-            (Reply::None, Some(failure)) => reply = Reply::Close(failure.error),
-            _ => {}
-        }
+        items::put_back(&mut reply, &failures);
         match rest {
             Some(Fault::Delay(delay)) => {
                 self.delayed.push(DelayedReply {
@@ -106,16 +96,9 @@ impl Faults {
         self.served.contains_key(&token)
     }
 
-    /// The partitions of a request that have got an error.
-    pub(crate) fn failed_partitions(&self, token: ReplyToken) -> Vec<LogId> {
-        let failures = self
-            .served
-            .get(&token)
-            .into_iter()
-            .flat_map(|injected| &injected.failures);
-        failures
-            .filter_map(|failure| failure.target.log())
-            .collect()
+    /// The parts of a request that have got an error.
+    pub(crate) fn failures(&self, token: ReplyToken) -> &[Failure] {
+        self.served.get(&token).map_or(&[], |it| &it.failures)
     }
 
     /// A delayed reply whose time has come.
@@ -174,7 +157,9 @@ impl Broker {
 
         self.make_true(context.now, &injected, &identities);
         let refusal = match injected.rest {
-            Some(Fault::Error(error)) => Some(refusal(body, context.version, error, MESSAGE)),
+            Some(Fault::Error(error)) => {
+                Some(items::refusal(body, context.version, error, MESSAGE))
+            }
             _ => None,
         };
         if injected.rest.is_some() || !injected.failures.is_empty() {
@@ -192,7 +177,7 @@ impl Broker {
         body: &mut Request,
     ) -> InjectedFaults {
         if let Request::ShareFetch(fetch) = body {
-            share_fetch::name_all(fetch, self.shares.session_partitions(fetch));
+            items::name_all(fetch, self.shares.session_partitions(fetch));
         }
 
         let mut unaffected = self.targets_of(body);
@@ -228,51 +213,30 @@ impl Broker {
 
     /// Takes the groups and partitions that `errors` cover out of a request.
     fn take_out(&self, body: &mut Request, errors: &[(&FaultRule, ErrorCode)]) -> Vec<Failure> {
-        let mut failures = Vec::new();
         if errors.is_empty() {
-            return failures;
+            return Vec::new();
         }
 
-        let acknowledged = share_fetch::acknowledged(body);
-        let mut keep = |target: Target| {
-            let target = self.resolved(target);
+        let failures = items::take_out(body, &mut |target| {
+            *target = self.resolved(std::mem::take(target));
+            let is_whole_topic = target.topic.is_some() && target.partition.is_none();
             let is_for =
-                |rule: &FaultRule| rule.partition == target.partition && rule.covers(&target);
-            let Some(&(_, error)) = errors.iter().find(|(rule, _)| is_for(rule)) else {
-                return true;
-            };
-            let has_acknowledgements = target.log().is_some_and(|log| acknowledged.contains(&log));
-            failures.push(Failure {
-                target,
-                error,
-                has_acknowledgements,
-            });
-            false
-        };
-        requests::retain_groups(body, &mut keep);
-        requests::retain_partitions(body, &mut |target| {
-            target.partition.is_none() || keep(target)
+                |rule: &FaultRule| rule.partition == target.partition && rule.covers(target);
+            let found = errors
+                .iter()
+                .find(|(rule, _)| !is_whole_topic && is_for(rule));
+            found.map(|(_, error)| (*error, Some(MESSAGE)))
         });
-
-        // As in Kafka, a fetch does not wait if a partition has an error.
-        match body {
-            // A session would lack the partitions that were taken out, and the client would never
-            // get their records.
-            Request::Fetch(fetch) => (fetch.session_epoch, fetch.max_wait_ms) = (-1, 0),
-            Request::ShareFetch(fetch) => {
-                share_fetch::name_all(
-                    fetch,
-                    failures.iter().filter_map(|it| it.target.log()).collect(),
-                );
-                fetch.max_wait_ms = 0;
-            }
-            _ => {}
+        // A session would lack the partitions that were taken out, and the client would never get
+        // their records. As in Kafka, a fetch does not wait if a partition has an error.
+        if let Request::Fetch(fetch) = body {
+            (fetch.session_epoch, fetch.max_wait_ms) = (-1, 0);
         }
         failures
     }
 
     fn targets_of(&self, body: &mut Request) -> Vec<Target> {
-        requests::targets(body)
+        items::targets(body)
             .into_iter()
             .map(|target| self.resolved(target))
             .collect()
@@ -300,40 +264,4 @@ fn end_fetch_session(body: &Request) -> Option<Reply> {
     let ended = FetchResponse::default().with_error_code(ErrorCode::FetchSessionIdNotFound.code());
     matches!(body, Request::Fetch(fetch) if fetch.session_epoch > 0)
         .then(|| Reply::Response(ended.into()))
-}
-
-/// The name and the id of each topic in a request. It usually has only one of the two.
-pub(super) fn topics_in(body: &mut Request) -> Vec<(StrBytes, Uuid)> {
-    requests::targets(body)
-        .into_iter()
-        .filter_map(|it| it.topic)
-        .map(|it| (it.name, it.id))
-        .collect()
-}
-
-pub(super) fn refusal(body: &Request, version: i16, error: ErrorCode, message: &str) -> Reply {
-    match body {
-        Request::Produce(produce) if produce.acks == 0 => Reply::Close(error),
-        Request::Fetch(fetch) => Reply::Response(refused_fetch(fetch, error).into()),
-        _ => Reply::Response(body.refuse(version, error, message)),
-    }
-}
-
-/// Puts the error into each partition, because clients would read a top-level error as one of the
-/// fetch session.
-fn refused_fetch(fetch: &FetchRequest, error: ErrorCode) -> FetchResponse {
-    let topics = fetch.topics.iter().map(|topic| {
-        let failed = PartitionData::default()
-            .with_error_code(error.code())
-            .with_high_watermark(-1);
-        let partitions = topic
-            .partitions
-            .iter()
-            .map(|it| failed.clone().with_partition_index(it.partition));
-        FetchableTopicResponse::default()
-            .with_topic(topic.topic.clone())
-            .with_topic_id(topic.topic_id)
-            .with_partitions(partitions.collect())
-    });
-    FetchResponse::default().with_responses(topics.collect())
 }

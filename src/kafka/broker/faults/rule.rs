@@ -3,7 +3,7 @@
 use tabmq_base::time::Duration;
 use tabmq_protocol::{ApiKey, ErrorCode};
 
-use super::target::Target;
+use crate::items::Target;
 
 /// What happens to one request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

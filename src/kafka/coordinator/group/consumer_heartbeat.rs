@@ -27,7 +27,7 @@ use super::draft::{Draft, Refusal, refused};
 use super::errors::{append_error, fits_schema};
 use super::responses::wire;
 use super::shard::Shard;
-use super::{ClientInfo, ShardTurn, Timer, Wait};
+use super::{ClientInfo, MayDescribe, ShardTurn, Timer, Wait};
 
 /// The member epoch of a member that joins.
 const JOINS: i32 = 0;
@@ -127,11 +127,12 @@ impl Shard {
         turn: &mut ShardTurn<'_>,
         token: ReplyToken,
         client: &ClientInfo,
+        may_describe: MayDescribe<'_>,
         request: ConsumerGroupHeartbeatRequest,
     ) {
         let result = match request.member_epoch {
             LEAVES | AWAY => self.handle_leave(turn, &request),
-            _ => self.handle_join_or_heartbeat(turn, client, request),
+            _ => self.handle_join_or_heartbeat(turn, client, may_describe, request),
         };
         match result {
             Err((error, message)) => turn.reply(token, heartbeat_error(error, &message)),
@@ -148,6 +149,7 @@ impl Shard {
         &mut self,
         turn: &mut ShardTurn<'_>,
         client: &ClientInfo,
+        may_describe: MayDescribe<'_>,
         request: ConsumerGroupHeartbeatRequest,
     ) -> Result<ConsumerGroupHeartbeatResponse, Refusal> {
         let joins = request.member_epoch == JOINS;
@@ -200,7 +202,7 @@ impl Shard {
         subscriber.classic = None;
 
         let resubscribed = draft.subscribe(&id, subscriber);
-        draft.resolve_pattern(turn, &id)?;
+        draft.resolve_pattern(turn, &id, may_describe)?;
         draft.update(turn, &before, resubscribed);
         draft.reconcile(turn, &id, owned.as_ref(), resubscribed);
 

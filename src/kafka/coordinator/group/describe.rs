@@ -9,6 +9,7 @@ use tabmq_base::coded;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{LogId, PartitionIndex};
 use tabmq_effects::{ReplyToken, Turn};
+use tabmq_protocol::acl::ResourceType;
 use tabmq_protocol::messages::consumer_group_describe_response::{
     self, Assignment, Member, TopicPartitions,
 };
@@ -31,10 +32,6 @@ use super::schema::{GroupRecord, deletion, tombstone};
 use super::shard::Shard;
 use super::{GroupCoordinator, PartialResponse, ShardTurn, Shared};
 
-/// All operations on a group, one bit each: read, delete, describe, describe configs, alter
-/// configs. There are no ACLs.
-pub(super) const ALL_OPERATIONS: i32 = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
-
 impl GroupCoordinator {
     pub(super) fn describe_groups(
         &mut self,
@@ -52,7 +49,7 @@ impl GroupCoordinator {
                 described.ok_or(ErrorCode::NotCoordinator)
             });
             let operations = match request.include_authorized_operations && version >= 3 {
-                true => ALL_OPERATIONS,
+                true => ResourceType::Group.operations(&|_| true),
                 false => i32::MIN,
             };
             match described {
@@ -186,7 +183,7 @@ impl GroupCoordinator {
         request: ConsumerGroupDescribeRequest,
     ) {
         let operations = if request.include_authorized_operations {
-            ALL_OPERATIONS
+            ResourceType::Group.operations(&|_| true)
         } else {
             i32::MIN
         };

@@ -14,7 +14,7 @@ use super::consumer_group::{
     TargetEpoch, hash_of, next_assignment, next_share,
 };
 use super::schema::GroupRecord;
-use super::{ShardTurn, Shared, Timer, Wait};
+use super::{MayDescribe, ShardTurn, Shared, Timer, Wait};
 
 /// The default of Kafka's `group.share.max.size`.
 const SHARE_GROUP_SIZE_MAX: usize = 200;
@@ -152,6 +152,7 @@ impl Draft {
         &mut self,
         turn: &mut ShardTurn<'_>,
         member: &str,
+        may_describe: MayDescribe<'_>,
     ) -> Result<(), Refusal> {
         self.forget_patterns();
 
@@ -169,7 +170,13 @@ impl Draft {
             .patterns()
             .get(&pattern)
             .map(|before| &before.topics);
-        match turn.shared.matching_topics(&pattern) {
+        if before.is_none() {
+            turn.shared.matches.forget_visible_in(&self.name, &pattern);
+        }
+        match turn
+            .shared
+            .visible_topics(&self.name, &pattern, may_describe)
+        {
             Ok(topics) if before != Some(topics) => {
                 let resolved = Pattern {
                     topics: topics.clone(),

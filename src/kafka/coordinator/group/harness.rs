@@ -159,6 +159,7 @@ impl Harness {
             token,
             version,
             client,
+            None,
             request.into(),
         );
         token

@@ -1,10 +1,13 @@
 //! The topics that patterns match. Each heartbeat needs them, but they change only with the topics.
+//!
+//! A group has one result for each pattern, although its members' rights may differ. As in Kafka,
+//! the first member to ask after a change decides, so that the result doesn't alternate.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::TopicName;
 
 use super::super::pattern::{Invalid, Matcher};
-use super::Shared;
+use super::{MayDescribe, Shared};
 
 /// All matches are forgotten when they take more memory than this, in bytes.
 const BYTES_MAX: usize = 16 * 1024 * 1024;
@@ -15,17 +18,48 @@ const ENTRY_BYTES: usize = 128;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Matches {
     by_pattern: SortedMap<String, Result<SortedSet<TopicName>, Invalid>>,
+    /// By group and pattern, the matches that a member with limited rights may know of.
+    visible: SortedMap<(String, String), SortedSet<TopicName>>,
     bytes: usize,
 }
 
+impl Matches {
+    pub(super) fn forget_visible(&mut self) {
+        self.visible.clear();
+    }
+
+    pub(super) fn forget_visible_in(&mut self, group: &str, pattern: &str) {
+        self.visible.remove(&(group.to_owned(), pattern.to_owned()));
+    }
+}
+
 impl Shared {
-    pub(super) fn matching_topics(
+    /// The topics that a pattern stands for in a group.
+    pub(super) fn visible_topics(
         &mut self,
+        group: &str,
         pattern: &str,
+        may_describe: MayDescribe<'_>,
     ) -> Result<&SortedSet<TopicName>, Invalid> {
         if self.matches.bytes > BYTES_MAX {
             self.matches = Matches::default();
         }
+
+        let key = (group.to_owned(), pattern.to_owned());
+        let mut visible = SortedSet::new();
+        if !self.matches.visible.contains_key(&key) {
+            let Some(may_describe) = may_describe else {
+                return self.matching_topics(pattern);
+            };
+            visible = self.matching_topics(pattern)?.clone();
+            visible.retain(|topic| may_describe(topic.as_str()));
+            self.matches.bytes +=
+                ENTRY_BYTES + group.len() + pattern.len() + visible.len() * size_of::<TopicName>();
+        }
+        Ok(self.matches.visible.entry(key).or_insert(visible))
+    }
+
+    fn matching_topics(&mut self, pattern: &str) -> Result<&SortedSet<TopicName>, Invalid> {
         let found = self
             .matches
             .by_pattern

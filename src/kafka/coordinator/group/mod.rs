@@ -93,6 +93,9 @@ pub struct ClientInfo {
     pub connection: Option<u64>,
 }
 
+/// Tells by a topic's name whether a client may know of it. `None` if it may know of all.
+pub type MayDescribe<'a> = Option<&'a dyn Fn(&str) -> bool>;
+
 /// State that the shards of all partitions share.
 #[derive(Debug, Clone)]
 pub struct Shared {
@@ -324,6 +327,11 @@ impl GroupCoordinator {
         })
     }
 
+    /// Makes the next heartbeats find out anew which topics their patterns may match.
+    pub fn rights_changed(&mut self) {
+        self.shared.matches.forget_visible();
+    }
+
     /// Serves a request. The response goes to `fx`, at once or later.
     pub fn handle(
         &mut self,
@@ -331,6 +339,7 @@ impl GroupCoordinator {
         token: ReplyToken,
         version: i16,
         client: ClientInfo,
+        may_describe: MayDescribe<'_>,
         request: GroupRequest,
     ) {
         if let GroupRequest::ConsumerGroupHeartbeat(heartbeat) = &request
@@ -403,7 +412,7 @@ impl GroupCoordinator {
             }
             GroupRequest::ConsumerGroupHeartbeat(request) => {
                 self.on_shard(turn, partition, |shard, turn| {
-                    shard.consumer_heartbeat(turn, token, &client, request);
+                    shard.consumer_heartbeat(turn, token, &client, may_describe, request);
                 })
             }
             GroupRequest::ConsumerGroupDescribe(request) => {

@@ -87,8 +87,10 @@ impl GroupCoordinator {
             }
         }
 
-        for member in all.iter_mut().flat_map(|group| &mut group.members) {
-            add_new_matches(member, &mut self.shared);
+        for group in &mut all {
+            for member in &mut group.members {
+                add_new_matches(&group.name, member, &mut self.shared);
+            }
         }
 
         // Offsets are read from the committed state, because a commit that is still being written
@@ -172,9 +174,9 @@ fn modern(name: &str, group: &ConsumerGroup, shared: &Shared) -> GroupProgress {
 
 /// Adds the topics that match the member's pattern now. The group itself learns of a new matching
 /// topic only at that member's next heartbeat.
-fn add_new_matches(member: &mut Member, shared: &mut Shared) {
+fn add_new_matches(group: &str, member: &mut Member, shared: &mut Shared) {
     if let Some(pattern) = &member.pattern
-        && let Ok(matches) = shared.matching_topics(pattern)
+        && let Ok(matches) = shared.visible_topics(group, pattern, None)
     {
         member.topics.retain(|topic| !matches.contains(topic));
         member.topics.extend(matches.iter().cloned());

@@ -11,6 +11,7 @@ use crate::SHARE_MEMBER_ID_MAX;
 use tabmq_base::coded;
 use tabmq_base::types::TopicName;
 use tabmq_effects::{ReplyToken, Turn};
+use tabmq_protocol::acl::ResourceType;
 use tabmq_protocol::messages::share_group_describe_response::{
     self as described, DescribedGroup, Member,
 };
@@ -23,7 +24,6 @@ use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::consumer_group::{ConsumerGroup, GroupKind, by_topic};
 use super::consumer_heartbeat::former_member;
-use super::describe::ALL_OPERATIONS;
 use super::draft::{Draft, Refusal, refused};
 use super::errors::{append_error, fits_schema};
 use super::responses::wire;
@@ -297,7 +297,7 @@ impl GroupCoordinator {
         request: ShareGroupDescribeRequest,
     ) {
         let operations = if request.include_authorized_operations {
-            ALL_OPERATIONS
+            ResourceType::Group.operations(&|_| true)
         } else {
             i32::MIN
         };

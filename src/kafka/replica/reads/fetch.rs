@@ -44,7 +44,7 @@ use tabmq_protocol::messages::{self, FetchRequest, FetchResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::fetch_entry::{
-    DEBUGGING_REPLICA, FetchEntry, PartitionKey, Reader, Requester, StorageRead, end_of,
+    DEBUGGING_REPLICA, FetchEntry, PartitionKey, ReadRights, Reader, Requester, StorageRead, end_of,
 };
 use super::read_ahead::{Prefetched, ReadAhead};
 use super::session::{FetchSessions, SessionUse, Wakeup};
@@ -134,8 +134,9 @@ impl Fetches {
         call: &mut Call<'_>,
         request: FetchRequest,
         from_client: bool,
+        rights: Option<ReadRights<'_>>,
     ) -> Option<DelayedFetch> {
-        match self.read_request(replicas, call, request, from_client) {
+        match self.read_request(replicas, call, request, from_client, rights) {
             Ok(fetch) => Some(fetch),
             Err(error) => {
                 call.turn.fx.reply(
@@ -153,6 +154,7 @@ impl Fetches {
         call: &Call<'_>,
         request: FetchRequest,
         from_client: bool,
+        rights: Option<ReadRights<'_>>,
     ) -> Result<DelayedFetch, ErrorCode> {
         let now = call.turn.now;
         let version = call.version;
@@ -186,6 +188,11 @@ impl Fetches {
         });
 
         let resolve = |entry: &mut FetchEntry| {
+            if let Some(Err(refusal)) = rights.map(|it| (it.check)(&entry.topic, entry.topic_id)) {
+                entry.log = Err(refusal);
+                return;
+            }
+
             let log = replicas
                 .directory
                 .resolve(by_id, &entry.topic, entry.topic_id, entry.index);
@@ -200,6 +207,7 @@ impl Fetches {
             follower,
             broker_epoch,
             read_committed,
+            rights: rights.map(|it| it.stamp),
         };
         let session = (request.session_id, request.session_epoch);
         let (session, entries) = self.sessions.take(

@@ -95,6 +95,18 @@ pub(crate) struct Requester {
     /// The follower's broker epoch.
     pub(crate) broker_epoch: Option<BrokerEpoch>,
     pub(crate) read_committed: bool,
+    /// See `ReadRights::stamp`.
+    pub(crate) rights: Option<(u64, u64)>,
+}
+
+/// Limits the topics that a client may fetch. It applies to all partitions of a fetch session, not
+/// only to those that a request names.
+#[derive(Clone, Copy)]
+pub struct ReadRights<'a> {
+    /// Differs from that of a session's last fetch whenever `check` may give other results.
+    pub stamp: (u64, u64),
+    /// Takes a topic's name and id, as the client has sent them.
+    pub check: &'a dyn Fn(&str, Uuid) -> Result<(), ErrorCode>,
 }
 
 impl Requester {

@@ -538,7 +538,7 @@ impl Cluster {
                     .or_default()
                     .push_back(waiting);
                 self.call(to, token, 17, |manager, call| {
-                    manager.fetch(call, request, false)
+                    manager.fetch(call, request, false, None)
                 });
             }
             (lane, body) => panic!("{body:?} on {lane:?}"),
@@ -769,7 +769,7 @@ impl Cluster {
         self.tokens += 1;
         let token = ReplyToken(CLIENT_TOKENS + self.tokens);
         self.call(BrokerId(to), token, version, |manager, call| match body {
-            Request::Fetch(fetch) => manager.fetch(call, fetch, is_client),
+            Request::Fetch(fetch) => manager.fetch(call, fetch, is_client, None),
             Request::Produce(produce) => manager.produce(call, produce, &Verified::new()),
             body => match body.for_part() {
                 PartRequest::Replicas(request) => request.serve_by(manager, call),

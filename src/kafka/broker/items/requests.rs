@@ -1,125 +1,20 @@
-//! Finds the groups, topics and partitions in the requests of each API, so that a fault rule can
-//! match them.
+//! Finds the groups, topics and partitions in the requests of each API, and takes them out.
 
+use tabmq_base::config::KeyType;
 use tabmq_base::sorted::SortedSet;
 use tabmq_controller::Resource;
+use tabmq_protocol::acl::ResourceType;
 use tabmq_protocol::messages::TopicName;
-use tabmq_protocol::{ApiKey, Request, StrBytes};
+use tabmq_protocol::{Request, StrBytes};
 
 use super::target::{Target, Topic, topic_of};
 
-/// FindCoordinator's `KeyType` for groups.
-const GROUP_KEY: i8 = 0;
-/// An ACL's `ResourceType` for topics.
-const ACL_TOPIC: i8 = 2;
-
-/// The filters that can match the requests of an API.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct FaultFilters {
-    /// Its requests name groups.
-    pub group: bool,
-    /// Its requests name topics.
-    pub topic: bool,
-    /// Its requests name partitions, and its responses have an error for each.
-    pub partition: bool,
-    /// A topic in its requests belongs to a group, so both filters can match at once.
-    pub topic_of_group: bool,
-}
-
-impl FaultFilters {
-    /// The filters of an API that clients call.
-    pub fn of(api: ApiKey) -> Self {
-        use ApiKey::*;
-        let none = Self {
-            group: false,
-            topic: false,
-            partition: false,
-            topic_of_group: false,
-        };
-        match api {
-            Produce
-            | Fetch
-            | ListOffsets
-            | DeleteRecords
-            | OffsetForLeaderEpoch
-            | DescribeProducers
-            | AddPartitionsToTxn
-            | WriteTxnMarkers
-            | ElectLeaders
-            | AlterPartitionReassignments
-            | AlterReplicaLogDirs => Self {
-                topic: true,
-                partition: true,
-                ..none
-            },
-            OffsetCommit
-            | OffsetFetch
-            | OffsetDelete
-            | TxnOffsetCommit
-            | ShareFetch
-            | ShareAcknowledge
-            | DescribeShareGroupOffsets
-            | AlterShareGroupOffsets
-            | InitializeShareGroupState
-            | ReadShareGroupState
-            | WriteShareGroupState
-            | DeleteShareGroupState
-            | ReadShareGroupStateSummary => Self {
-                group: true,
-                topic: true,
-                partition: true,
-                topic_of_group: true,
-            },
-            DeleteShareGroupOffsets => Self {
-                group: true,
-                topic: true,
-                topic_of_group: true,
-                ..none
-            },
-            DescribeConfigs | AlterConfigs | IncrementalAlterConfigs => Self {
-                group: true,
-                topic: true,
-                ..none
-            },
-            Metadata
-            | DescribeTopicPartitions
-            | CreateTopics
-            | DeleteTopics
-            | CreatePartitions
-            | DescribeLogDirs
-            | DescribeAcls
-            | CreateAcls
-            | DeleteAcls
-            | ListPartitionReassignments => Self {
-                topic: true,
-                ..none
-            },
-            FindCoordinator
-            | JoinGroup
-            | SyncGroup
-            | Heartbeat
-            | LeaveGroup
-            | DescribeGroups
-            | DeleteGroups
-            | ConsumerGroupHeartbeat
-            | ConsumerGroupDescribe
-            | ShareGroupHeartbeat
-            | ShareGroupDescribe
-            | AddOffsetsToTxn => Self {
-                group: true,
-                ..none
-            },
-            _ => none,
-        }
-    }
-}
-
-/// Returns false to remove a group or a partition from the request.
+/// Returns false to remove an item from the request.
 type Keep<'a> = &'a mut dyn FnMut(Target) -> bool;
 
 /// The innermost things that a request names: its partitions, its topics without partitions, and
 /// its groups without topics.
-pub(super) fn targets(request: &mut Request) -> Vec<Target> {
+pub(crate) fn targets(request: &mut Request) -> Vec<Target> {
     let mut all = Vec::new();
     retain_partitions(request, &mut |target| {
         all.push(target);
@@ -146,15 +41,15 @@ pub(super) fn targets(request: &mut Request) -> Vec<Target> {
             ..Target::default()
         });
     }
-    retain_groups(request, &mut add);
+    retain_batched(request, &mut add);
     all
 }
 
 /// The group of a request that is not batched.
-fn only_group(request: &Request) -> Option<StrBytes> {
+pub(crate) fn only_group(request: &Request) -> Option<StrBytes> {
     let group: &StrBytes = match request {
         Request::FindCoordinator(it)
-            if it.key_type == GROUP_KEY && it.coordinator_keys.is_empty() =>
+            if it.key_type == KeyType::Group as i8 && it.coordinator_keys.is_empty() =>
         {
             &it.key
         }
@@ -183,46 +78,60 @@ fn only_group(request: &Request) -> Option<StrBytes> {
     Some(group.clone())
 }
 
-/// Visits the groups of a batched request. A config resource that is no group is an empty `Target`.
-pub(super) fn retain_groups(request: &mut Request, keep: Keep<'_>) {
+/// Visits the groups, transactional ids and config resources of a batched request.
+pub(crate) fn retain_batched(request: &mut Request, keep: Keep<'_>) {
     let mut indexes = 0..;
-    let mut visit = |group: Option<&StrBytes>| {
+    let mut visit = |target: Target| {
         let at = indexes.next().unwrap_or_default();
-        keep(Target {
-            group: group.cloned(),
-            at,
-            ..Target::default()
-        })
+        keep(Target { at, ..target })
     };
-    let mut resource = |kind, name: &StrBytes| visit((kind == Resource::GROUP).then_some(name));
+    let group = |name: &StrBytes| Target {
+        group: Some(name.clone()),
+        ..Target::default()
+    };
+    let transaction = |id: &StrBytes| Target {
+        transactional_id: Some(id.clone()),
+        ..Target::default()
+    };
+    macro_rules! resources {
+        ($request:ident) => {
+            $request.resources.retain(|it| {
+                visit(Target {
+                    group: (it.resource_type == Resource::GROUP).then(|| it.resource_name.clone()),
+                    config: Some((it.resource_type, it.resource_name.clone())),
+                    ..Target::default()
+                })
+            })
+        };
+    }
 
     match request {
-        Request::DescribeConfigs(it) => it
-            .resources
-            .retain(|it| resource(it.resource_type, &it.resource_name)),
-        Request::AlterConfigs(it) => it
-            .resources
-            .retain(|it| resource(it.resource_type, &it.resource_name)),
-        Request::IncrementalAlterConfigs(it) => {
-            it.resources
-                .retain(|it| resource(it.resource_type, &it.resource_name));
+        Request::DescribeConfigs(it) => resources!(it),
+        Request::AlterConfigs(it) => resources!(it),
+        Request::IncrementalAlterConfigs(it) => resources!(it),
+        Request::FindCoordinator(it) if it.key_type == KeyType::Group as i8 => {
+            it.coordinator_keys.retain(|it| visit(group(it)))
         }
-        Request::FindCoordinator(it) if it.key_type == GROUP_KEY => {
-            it.coordinator_keys.retain(|it| visit(Some(it)))
+        Request::FindCoordinator(it) if it.key_type == KeyType::Transaction as i8 => {
+            it.coordinator_keys.retain(|it| visit(transaction(it)))
         }
-        Request::DescribeGroups(it) => it.groups.retain(|it| visit(Some(it))),
-        Request::DeleteGroups(it) => it.groups_names.retain(|it| visit(Some(it))),
-        Request::ConsumerGroupDescribe(it) => it.group_ids.retain(|it| visit(Some(it))),
-        Request::ShareGroupDescribe(it) => it.group_ids.retain(|it| visit(Some(it))),
-        Request::OffsetFetch(it) => it.groups.retain(|it| visit(Some(&it.group_id))),
-        Request::DescribeShareGroupOffsets(it) => it.groups.retain(|it| visit(Some(&it.group_id))),
+        Request::DescribeTransactions(it) => {
+            it.transactional_ids.retain(|it| visit(transaction(it)))
+        }
+        Request::DescribeGroups(it) => it.groups.retain(|it| visit(group(it))),
+        Request::DeleteGroups(it) => it.groups_names.retain(|it| visit(group(it))),
+        Request::ConsumerGroupDescribe(it) => it.group_ids.retain(|it| visit(group(it))),
+        Request::ShareGroupDescribe(it) => it.group_ids.retain(|it| visit(group(it))),
+        Request::OffsetFetch(it) => it.groups.retain(|it| visit(group(&it.group_id))),
+        Request::DescribeShareGroupOffsets(it) => it.groups.retain(|it| visit(group(&it.group_id))),
         _ => {}
     }
 }
 
 /// Visits the partitions of a request, and its topics without partitions. A topic is removed with
-/// its last partition.
-pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
+/// its last partition. Those of Metadata, DescribeTopicPartitions, config resources and ACLs are
+/// visited, but never removed.
+pub(crate) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
     let mut visitor = Visitor {
         keep,
         group: only_group(request),
@@ -242,7 +151,7 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
     }
     macro_rules! topics {
         ($topics:expr, $key:tt) => {
-            $topics.for_each(|topic| visitor.topic(topic_of!(topic, $key)))
+            $topics.retain(|topic| visitor.topic(topic_of!(topic, $key)))
         };
     }
     macro_rules! resources {
@@ -348,28 +257,39 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
                 partitions!(topics, [topic_name;], partitions);
             }
         }
-        Request::DescribeTopicPartitions(it) => topics!(it.topics.iter(), [name;]),
-        Request::CreateTopics(it) => topics!(it.topics.iter(), [name;]),
-        Request::CreatePartitions(it) => topics!(it.topics.iter(), [name;]),
-        Request::DescribeLogDirs(it) => topics!(it.topics.iter().flatten(), [topic;]),
-        Request::ListPartitionReassignments(it) => topics!(it.topics.iter().flatten(), [name;]),
-        Request::DeleteShareGroupOffsets(it) => topics!(it.topics.iter(), [topic_name;]),
-        Request::Metadata(it) => {
-            it.topics
-                .iter()
-                .flatten()
-                .for_each(|it| visitor.topic(topic_from(&it.name, it.topic_id)));
+        Request::CreateTopics(it) => topics!(it.topics, [name;]),
+        Request::CreatePartitions(it) => topics!(it.topics, [name;]),
+        Request::DescribeLogDirs(it) => {
+            if let Some(topics) = &mut it.topics {
+                topics!(topics, [topic;]);
+            }
         }
+        Request::ListPartitionReassignments(it) => {
+            if let Some(topics) = &mut it.topics {
+                topics!(topics, [name;]);
+            }
+        }
+        Request::DeleteShareGroupOffsets(it) => topics!(it.topics, [topic_name;]),
         Request::DeleteTopics(it) => {
             it.topics
-                .iter()
-                .for_each(|it| visitor.topic(topic_from(&it.name, it.topic_id)));
-            it.topic_names.iter().for_each(|it| {
+                .retain(|it| visitor.topic(topic_from(&it.name, it.topic_id)));
+            it.topic_names.retain(|it| {
                 visitor.topic(Topic {
                     name: it.0.clone(),
                     ..Topic::default()
                 })
             });
+        }
+        // Without its topics, such a request would ask for all.
+        Request::DescribeTopicPartitions(it) => {
+            for topic in &it.topics {
+                visitor.topic(topic_of!(topic, [name;]));
+            }
+        }
+        Request::Metadata(it) => {
+            for topic in it.topics.iter().flatten() {
+                visitor.topic(topic_from(&topic.name, topic.topic_id));
+            }
         }
         Request::DescribeConfigs(it) => resources!(it),
         Request::AlterConfigs(it) => resources!(it),
@@ -415,16 +335,18 @@ impl Visitor<'_> {
             at,
             partition_at,
             list_at,
+            ..Target::default()
         })
     }
 
-    fn topic(&mut self, topic: Topic) {
-        self.visit(&topic, None, 0);
+    fn topic(&mut self, topic: Topic) -> bool {
+        let is_kept = self.visit(&topic, None, 0);
         self.at += 1;
+        is_kept
     }
 
     fn acl(&mut self, resource_type: i8, name: Option<&StrBytes>) {
-        if let (ACL_TOPIC, Some(name)) = (resource_type, name) {
+        if let Some(name) = name.filter(|_| resource_type == ResourceType::Topic as i8) {
             self.topic(Topic {
                 name: name.clone(),
                 ..Topic::default()
@@ -440,8 +362,7 @@ impl Visitor<'_> {
         index: fn(&P) -> i32,
     ) -> bool {
         if partitions.is_empty() {
-            self.topic(topic);
-            return true;
+            return self.topic(topic);
         }
         let mut indexes = 0..;
         partitions

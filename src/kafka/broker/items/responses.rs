@@ -1,48 +1,38 @@
-//! Puts the injected error of one group or one partition into the response of each API.
+//! Puts the error of one item into the response of each API.
 
-use tabmq_controller::Resource;
 use tabmq_protocol::messages::{
-    BrokerId, GroupId, TopicName, share_acknowledge_response, share_fetch_response,
+    BrokerId, GroupId, TopicName, TransactionalId, share_acknowledge_response, share_fetch_response,
 };
 use tabmq_protocol::{Response, StrBytes};
 
-use super::target::{Failure, Topic, topic_of};
+use super::target::{Failure, Target, Topic, topic_of};
 
-/// The message of an injected error, in the responses that have one.
-pub(crate) const MESSAGE: &str = "An injected fault.";
-
-fn message() -> Option<StrBytes> {
-    Some(StrBytes::from_static_str(MESSAGE))
-}
-
-/// Puts a part that was taken out of a request into the response, at the position that it had in
-/// the request.
+/// Puts an item that was taken out of a request into the response.
 pub(super) fn add(response: &mut Response, failure: &Failure) {
-    match (
-        &failure.target.group,
-        &failure.target.topic,
-        failure.target.partition,
-    ) {
-        (_, Some(topic), Some(index)) => add_partition(response, failure, topic, index),
-        (Some(group), ..) => add_group(response, failure, group),
-        _ => {}
+    match (&failure.target.topic, failure.target.partition) {
+        (Some(topic), Some(index)) => add_partition(response, failure, topic, index),
+        _ => add_entry(response, failure),
     }
 }
 
-fn add_group(response: &mut Response, failure: &Failure, group: &StrBytes) {
+fn add_entry(response: &mut Response, failure: &Failure) {
+    let target = &failure.target;
     macro_rules! entry {
         ($list:expr $(, $field:ident: $value:expr)*) => {{
-            let entry = insert(&mut $list, failure.target.at);
+            let entry = insert(&mut $list, target.at);
             entry.error_code = failure.error.code();
             $(entry.$field = $value;)*
         }};
     }
-    let name = group.clone();
-    let id = GroupId(group.clone());
-    let error_message = message();
+    let key = target.group.as_ref().or(target.transactional_id.as_ref());
+    let name = key.cloned().unwrap_or_default();
+    let id = GroupId(name.clone());
+    let topic = target.topic.clone().unwrap_or_default();
+    let (config_type, config_name) = target.config.clone().unwrap_or_default();
+    let error_message = failure.message.map(StrBytes::from_static_str);
     macro_rules! resource {
         ($list:expr) => {
-            entry!($list, resource_type: Resource::GROUP, resource_name: name, error_message: error_message)
+            entry!($list, resource_type: config_type, resource_name: config_name, error_message: error_message)
         };
     }
 
@@ -62,13 +52,30 @@ fn add_group(response: &mut Response, failure: &Failure, group: &StrBytes) {
         Response::ShareGroupDescribe(it) => {
             entry!(it.groups, group_id: id, error_message: error_message)
         }
-        Response::OffsetFetch(it) => entry!(it.groups, group_id: id),
-        Response::DescribeShareGroupOffsets(it) => {
+        Response::OffsetFetch(it) if target.topic.is_none() => entry!(it.groups, group_id: id),
+        Response::DescribeShareGroupOffsets(it) if target.topic.is_none() => {
             entry!(it.groups, group_id: id, error_message: error_message)
         }
         Response::DescribeConfigs(it) => resource!(it.results),
         Response::AlterConfigs(it) => resource!(it.responses),
         Response::IncrementalAlterConfigs(it) => resource!(it.responses),
+        Response::DescribeTransactions(it) => {
+            entry!(it.transaction_states, transactional_id: TransactionalId(name))
+        }
+        Response::CreateTopics(it) => {
+            entry!(it.topics, name: TopicName(topic.name), error_message: error_message)
+        }
+        Response::CreatePartitions(it) => {
+            entry!(it.results, name: TopicName(topic.name), error_message: error_message)
+        }
+        Response::DeleteTopics(it) => {
+            let is_named = topic.id.is_nil() || !topic.name.is_empty();
+            let name = is_named.then_some(TopicName(topic.name));
+            entry!(it.responses, name: name, topic_id: topic.id, error_message: error_message)
+        }
+        Response::DeleteShareGroupOffsets(it) => {
+            entry!(it.responses, topic_name: TopicName(topic.name), error_message: error_message)
+        }
         _ => {}
     }
 }
@@ -77,6 +84,7 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
     let Failure {
         target,
         error,
+        message,
         has_acknowledgements,
     } = failure;
     let code = error.code();
@@ -84,7 +92,10 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
     // a partition's index, and other fields.
     macro_rules! entry {
         ($topics:expr, [$($name:ident)?; $($id:ident)?], $partitions:ident . $index:ident $(, $field:ident: $value:expr)*) => {{
-            let parent = match ($topics).iter().position(|it| topic.is(&topic_of!(it, [$($name)?; $($id)?]))) {
+            let searched = if target.at == Target::LAST { 1 } else { usize::MAX };
+            let found = ($topics).iter().enumerate().rev().take(searched)
+                .find(|(_, it)| topic.is(&topic_of!(it, [$($name)?; $($id)?])));
+            let parent = match found.map(|(at, _)| at) {
                 Some(at) => &mut ($topics)[at],
                 None => insert(&mut $topics, target.at),
             };
@@ -96,7 +107,7 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
         }};
     }
     macro_rules! with_message {
-        ($($row:tt)*) => { entry!($($row)*, error_code: code, error_message: message()) };
+        ($($row:tt)*) => { entry!($($row)*, error_code: code, error_message: message.map(StrBytes::from_static_str)) };
     }
     let is_group = |id: &GroupId| target.group.as_ref() == Some(&id.0);
 

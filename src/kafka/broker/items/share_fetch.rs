@@ -1,6 +1,6 @@
-//! Lets faults match all partitions of a share session. A ShareFetch names only the partitions that
-//! are new in its session, or that have acknowledgements. Unlike a fetch session, a share session
-//! can't be ended to learn the others, because the acknowledgements would be lost.
+//! Makes a ShareFetch name all partitions of its session. It comes with only those that are new in
+//! the session, or that have acknowledgements. Unlike a fetch session, a share session can't be ended
+//! to learn the others, because the acknowledgements would be lost.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LogId, PartitionIndex, TopicId};
@@ -10,7 +10,7 @@ use tabmq_protocol::messages::share_fetch_request::{FetchPartition, FetchTopic};
 
 /// Makes the request name these partitions too. Naming a partition that is in the session changes
 /// nothing.
-pub(super) fn name_all(fetch: &mut ShareFetchRequest, logs: Vec<LogId>) {
+pub(crate) fn name_all(fetch: &mut ShareFetchRequest, logs: Vec<LogId>) {
     let named: SortedSet<LogId> = partitions(fetch).map(|(log, _)| log).collect();
     for log in logs.into_iter().filter(|log| !named.contains(log)) {
         let partition = FetchPartition::default().with_partition_index(log.partition.0);

@@ -1,0 +1,85 @@
+//! The rules around the ACLs: the authorizer's configs, and the queue server's hidden topics.
+
+use std::cell::RefCell;
+
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::sorted::SortedSet;
+use tabmq_controller::{Acls, Identity};
+use tabmq_protocol::acl::ResourceType;
+
+use super::denials::{Action, Denials};
+
+/// The rules that a broker applies beside the ACLs.
+#[derive(Clone)]
+pub(super) struct Policy {
+    pub has_authorizer: bool,
+    super_users: SortedSet<String>,
+    /// The decision about a resource that has no ACL.
+    allows_by_default: bool,
+    /// The topics of the queue server's streams. `None` unless its topics are hidden.
+    pub hidden_streams: Option<SortedSet<String>>,
+    /// Grows whenever a decision may have changed.
+    pub generation: u64,
+    /// A refusal is reported while the broker's other state is borrowed.
+    pub denials: RefCell<Denials>,
+}
+
+pub(super) fn identity(user: &str, address: &str) -> Identity {
+    Identity {
+        principal: ["User:", user].concat(),
+        address: address.to_owned(),
+    }
+}
+
+impl Policy {
+    pub(super) fn new(config: &BrokerConfig) -> Self {
+        let value = |name| config.value(name).unwrap_or_default();
+        Self {
+            has_authorizer: !value("authorizer.class.name").is_empty(),
+            super_users: value("super.users")
+                .split(';')
+                .map(|principal| principal.trim().to_owned())
+                .collect(),
+            allows_by_default: value("allow.everyone.if.no.acl.found") == "true",
+            hidden_streams: None,
+            generation: 0,
+            denials: RefCell::default(),
+        }
+    }
+
+    /// False if everyone may do everything.
+    pub(super) fn has_rules(&self) -> bool {
+        self.has_authorizer || self.hidden_streams.is_some()
+    }
+
+    /// True if the ACLs decide what `who` may do.
+    pub(super) fn needs_acls(&self, who: &Identity) -> bool {
+        self.has_authorizer && !self.super_users.contains(&who.principal)
+    }
+
+    pub(super) fn hides(&self, topic: &str) -> bool {
+        self.hidden_streams.as_ref().is_some_and(|streams| {
+            topic == "__queues" || topic.starts_with("amq.stream.") || streams.contains(topic)
+        })
+    }
+
+    pub(super) fn allows(&self, acls: &Acls, who: &Identity, action: Action<'_>) -> bool {
+        let (operation, resource_type, name) = action;
+        if resource_type == ResourceType::Topic && self.hides(name) {
+            return false;
+        }
+        !self.needs_acls(who)
+            || acls
+                .decide(who, operation, resource_type, name)
+                .unwrap_or(self.allows_by_default)
+    }
+
+    /// Like `allows`, and reports a refusal that an ACL could lift.
+    pub(super) fn check(&self, acls: &Acls, who: &Identity, action: Action<'_>, api: &str) -> bool {
+        let is_allowed = self.allows(acls, who, action);
+        if !is_allowed && !matches!(action, (_, ResourceType::Topic, name) if self.hides(name)) {
+            self.denials.borrow_mut().report(who, action, api);
+        }
+        is_allowed
+    }
+}
