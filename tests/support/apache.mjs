@@ -42,10 +42,13 @@ export async function startKafka(t, { brokers = 1, configs = [], features = [], 
  * Runs one broker whose users log in with PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Resolves with the addresses of its
  * listeners (PLAINTEXT, SASL_PLAINTEXT and SASL_SSL) and its certificate, or with null if Kafka is not to be had here.
  * @param {import('node:test').TestContext} t
- * @param {{ users: Record<string, string>, configs?: string[] }} options users: passwords by name, in ASCII without
- *   commas, quotes and backslashes
+ * @param {object} options
+ * @param {Record<string, string>} options.users passwords by name, in ASCII without commas, quotes and backslashes
+ * @param {string} [options.brokerUser] the user as whom the broker logs in at itself and its controller. Without it
+ *   the broker is User:ANONYMOUS, whom an authorizer then can't restrict.
+ * @param {string[]} [options.configs]
  */
-export async function startKafkaWithLogins(t, { users, configs = [] }) {
+export async function startKafkaWithLogins(t, { users, brokerUser, configs = [] }) {
   const port = await freePorts(4)
   const [open, controller, sasl, saslTls] = [0, 1, 2, 3].map((at) => `127.0.0.1:${port + at}`)
   const tls = await certificate(t)
@@ -53,13 +56,24 @@ export async function startKafkaWithLogins(t, { users, configs = [] }) {
   const logins = Object.entries(users)
   const passwords = logins.map(([name, password]) => `user_${name}="${password}"`).join(' ')
   const scrams = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
+  const ownLogin = brokerUser ? `username="${brokerUser}" password="${users[brokerUser]}" ` : ''
+  const plain = `plain.sasl.jaas.config=${SECURITY}.plain.PlainLoginModule required ${ownLogin}${passwords};`
+  const asBrokerUser = [
+    'inter.broker.listener.name=SASL_PLAINTEXT',
+    'sasl.mechanism.inter.broker.protocol=PLAIN',
+    'sasl.mechanism.controller.protocol=PLAIN',
+    'listener.name.controller.sasl.enabled.mechanisms=PLAIN',
+    `listener.name.controller.${plain}`,
+  ]
+  const controllerProtocol = brokerUser ? 'SASL_PLAINTEXT' : 'PLAINTEXT'
   const isRunning = await startBroker(t, port, undefined, [
     `listeners=${listeners},CONTROLLER://${controller}`,
     `advertised.listeners=${listeners}`,
-    'listener.security.protocol.map=CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL',
+    `listener.security.protocol.map=CLIENTS:PLAINTEXT,CONTROLLER:${controllerProtocol},SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL`,
+    ...(brokerUser ? asBrokerUser : []),
     `sasl.enabled.mechanisms=PLAIN,${scrams}`,
     ...['listener.name.sasl_plaintext', 'listener.name.sasl_ssl'].flatMap((listener) => [
-      `${listener}.plain.sasl.jaas.config=${SECURITY}.plain.PlainLoginModule required ${passwords};`,
+      `${listener}.${plain}`,
       ...scrams.map(
         (scram) => `${listener}.${scram.toLowerCase()}.sasl.jaas.config=${SECURITY}.scram.ScramLoginModule required;`,
       ),

@@ -33,7 +33,13 @@ const SUITES = [
     // The tests of TLS and SASL start brokers of their own.
     command: `KAFKA_ROOT=. KAFKA_VERSION=4.3.0 KAFKA_URI=kafka://$BROKER venv/bin/python -m pytest -v --tb=native --show-capture=no \
       --log-level=WARNING --timeout=120 --timeout-method=signal test/integration/test_{admin,consumer,producer}_integration.py`,
-    configs: ['num.partitions=4', 'group.initial.rebalance.delay.ms=0', 'group.min.session.timeout.ms=1000'],
+    configs: [
+      'num.partitions=4',
+      'group.initial.rebalance.delay.ms=0',
+      'group.min.session.timeout.ms=1000',
+      'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'allow.everyone.if.no.acl.found=true',
+    ],
     line: /^test\S+::(?<name>\S+) (?<outcome>PASS|FAIL|SKIP|ERROR)/gm,
   },
   {

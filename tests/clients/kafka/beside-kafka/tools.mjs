@@ -1,9 +1,7 @@
 // What Kafka's command line tools print about transactions, consumer groups (KIP-848) and share groups. See
 // compare.mjs.
-import { spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
 import { connectKafka } from '../../../../dist/sdk/node.js'
-import { SCRIPT as KAFKA_SCRIPT } from '../../../support/apache.mjs'
+import { startTools } from '../../../support/kafka-tools.mjs'
 import { until } from '../../../support/node.mjs'
 
 /**
@@ -95,7 +93,7 @@ async function prepare(address) {
  */
 function comparable(lines) {
   const plain = lines
-    .filter((line) => line.trim() && !/^\t(at|\.\.\.) /.test(line))
+    .filter((line) => line.trim())
     .map((line) =>
       line
         .trim()
@@ -133,18 +131,8 @@ function decoded(decoder, lines) {
 /** @param {import('./compare.mjs').Side} side */
 export async function tools({ address, segment }) {
   const kafka = await prepare(address)
-  const java = spawn(KAFKA_SCRIPT, { stdio: ['pipe', 'pipe', 'ignore'] })
-  const output = createInterface(java.stdout)[Symbol.asyncIterator]()
-  /**
-   * @param {string} tool
-   * @param {string[]} words
-   */
-  async function run(tool, ...words) {
-    java.stdin.write(`org.apache.kafka.tools.${CLASSES[tool]}\t${words.join('\t')}\n`)
-    const lines = []
-    while (!lines.at(-1)?.startsWith('EXIT ')) lines.push((await output.next()).value ?? 'EXIT of Java')
-    return lines
-  }
+  const java = startTools()
+  const run = (/** @type {string} */ tool, /** @type {string[]} */ ...words) => java.run(CLASSES[tool], words)
   try {
     const results = []
     for (const command of COMMANDS) {
@@ -155,7 +143,7 @@ export async function tools({ address, segment }) {
       results.push(...decoded(decoder, await run('kafka-dump-log', decoder, '--files', await segment(topic))))
     return results.join('\n')
   } finally {
-    java.kill('SIGKILL')
+    java.stop()
     await kafka.close()
   }
 }
