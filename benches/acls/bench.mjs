@@ -1,0 +1,83 @@
+// What 1,000 ACLs cost produce and fetch, beside a cluster without an authorizer.
+//
+// Both clusters have one broker in memory, and the same user logs in at both over TCP. The client repeats one encoded
+// request and only counts the responses, so that the broker is the limit and a check can't hide behind a slow client.
+import assert from 'node:assert/strict'
+import { Client } from '../../tests/support/kafka-wire/client.mjs'
+import { median, ratiosTo, whole } from '../harness/figures.js'
+import { nodePackage, report, sized } from '../harness/job.mjs'
+import { makeRecords } from '../harness/records.js'
+import { inTurns } from '../harness/turns.mjs'
+import { repeat } from './repeat.mjs'
+import { RULES, USER } from './rules.mjs'
+
+const ROUNDS = 9
+const LOGIN = { user: USER, password: 'secret' }
+const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+const TOPIC_AUTHORIZATION_FAILED = 29
+const TOPICS = Array.from({ length: 20 }, (_, at) => `shop.orders.${at}`)
+
+/** @typedef {{ topics: number, records: number, bytes: number, requests: number }} Load */
+/** @type {Record<string, Load>} */
+const LOADS = {
+  'one record of 100 B': { topics: 1, records: 1, bytes: 100, requests: 10_000 },
+  'one record of 100 B in each of 20 topics': { topics: 20, records: 1, bytes: 100, requests: 2000 },
+  '100 records of 1 KiB': { topics: 1, records: 100, bytes: 1024, requests: 1000 },
+}
+
+export async function measure() {
+  const rows = []
+  for (const [name, load] of Object.entries(LOADS)) {
+    const sides = [await open(load, false), await open(load, true)]
+    // Producing deletes the batch that is fetched.
+    for (const api of /** @type {const} */ (['fetch', 'produce'])) {
+      const [plain, checked] = await inTurns(`${api} ${name}`, ROUNDS, sides, (side) => side[api]())
+      rows.push([`${api} ${name}`, whole(median(plain)), whole(median(checked)), ratiosTo(checked, plain)])
+    }
+    await Promise.all(sides.map((side) => side.close()))
+  }
+  await report('acls', ['requests/s', 'no authorizer', '1,000 ACLs', 'ratio'], rows)
+}
+
+/**
+ * Opens a cluster whose topics have one batch each. `fetch` and `produce` resolve with requests per second.
+ * @param {Load} load
+ * @param {boolean} hasAcls
+ */
+async function open(load, hasAcls) {
+  const { createCluster } = await nodePackage()
+  const topics = TOPICS.slice(0, load.topics)
+  const cluster = await createCluster({ brokers: 1, topics, config: hasAcls ? AUTHORIZER : {} })
+  const admin = cluster.kafka().admin()
+  if (hasAcls) await admin.createAcls({ acl: RULES })
+  const producer = cluster.kafka().producer()
+  for (const topic of topics) await producer.send({ topic, messages: makeRecords(load.records, load.bytes) })
+
+  const [address] = await cluster.listen({ users: { [LOGIN.user]: LOGIN.password } })
+  const client = new Client(address, LOGIN)
+  const foreign = await client.ask('Metadata 4', { topics: [{ name: 'payroll' }], allowAutoTopicCreation: false })
+  assert.equal(foreign.topics[0].errorCode === TOPIC_AUTHORIZATION_FAILED, hasAcls)
+  const fetch = { topics: topics.map((topic) => ({ topic, partitions: [{ partitionMaxBytes: 1 << 20 }] })) }
+  const { records } = (await client.ask('Fetch 12', fetch)).responses[0].partitions[0]
+  const topicData = topics.map((name) => ({ name, partitionData: [{ records }] }))
+  await client.close()
+
+  const count = sized(load.requests, 20)
+  let end = load.records
+  return {
+    async fetch() {
+      const { perSecond, bytes } = await repeat(address, LOGIN, 'Fetch 12', fetch, count)
+      assert.ok(bytes > count * topics.length * load.records * load.bytes, 'Some fetches have brought no records.')
+      return perSecond
+    },
+    async produce() {
+      const { perSecond } = await repeat(address, LOGIN, 'Produce 9', { acks: -1, timeoutMs: 30_000, topicData }, count)
+      end += count * load.records
+      // This frees the memory, and fails unless all records were written.
+      for (const topic of topics)
+        await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: String(end) }] })
+      return perSecond
+    },
+    close: () => cluster.close(),
+  }
+}
