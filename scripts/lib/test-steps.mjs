@@ -146,7 +146,8 @@ export const STEPS = {
   async trunk() {
     await run([await trunk(), 'build', '--release', '--dist', 'dist-test/trunk'])
     const sites = ['dist', 'dist-test/trunk']
-    for (const name of new Set(sites.flatMap(filesIn))) {
+    // Trunk leaves its lock file in the site.
+    for (const name of new Set(sites.flatMap(filesIn).filter((name) => name !== '.trunk-lock'))) {
       const [ours, trunks] = sites.map((site) => readFileSync(join(ROOT, site, name)))
       if (name !== 'tabmq.tgz' && !ours.equals(trunks)) throw new Failure(`Trunk's ${name} differs`)
     }
