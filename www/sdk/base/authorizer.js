@@ -1,0 +1,20 @@
+// What a cluster's configs say about Kafka's authorizer, for the ports that must not be a way around it.
+
+export const AUTHORIZER = 'authorizer.class.name'
+export const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+/** The name of a client without a login or a certificate. */
+export const ANONYMOUS = 'ANONYMOUS'
+
+/** @typedef {Record<string, unknown> | undefined} Config by Kafka's names */
+
+/** @param {Config} config */
+export const hasAuthorizer = (config) => String(config?.[AUTHORIZER] ?? '').trim() !== ''
+
+/**
+ * The names in `super.users`, without `User:`.
+ * @param {Config} config
+ */
+export const superUsersIn = (config) =>
+  String(config?.['super.users'] ?? '')
+    .split(';')
+    .flatMap((principal) => /^User:(.+)$/s.exec(principal.trim())?.[1] ?? [])
