@@ -17,6 +17,8 @@ import { Stage, USERS } from './stage.mjs'
  * @param {import('./setups.mjs').Setup} setup
  */
 async function start(t, { config }) {
+  // Each refusal is a warning.
+  t.mock.method(console, 'warn', () => {})
   const cluster = await open(t, { brokers: 1, config })
   const { listeners } = await cluster.listen({
     users: USERS,
