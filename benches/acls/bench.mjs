@@ -13,7 +13,11 @@ import { RULES, USER } from './rules.mjs'
 
 const ROUNDS = 9
 const LOGIN = { user: USER, password: 'secret' }
-const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+const ROOT = { user: 'root', password: 'root-secret' }
+const AUTHORIZER = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': `User:${ROOT.user}`,
+}
 const TOPIC_AUTHORIZATION_FAILED = 29
 const TOPICS = Array.from({ length: 20 }, (_, at) => `shop.orders.${at}`)
 
@@ -39,6 +43,14 @@ export async function measure() {
   await report('acls', ['requests/s', 'no authorizer', '1,000 ACLs', 'ratio'], rows)
 }
 
+/** @param {string} address */
+async function createAcls(address) {
+  const root = new Client(address, ROOT)
+  const { results } = await root.ask('CreateAcls 3', { creations: RULES })
+  assert.equal(results.filter((/** @type {{ errorCode: number }} */ { errorCode }) => errorCode === 0).length, 1000)
+  await root.close()
+}
+
 /**
  * Opens a cluster whose topics have one batch each. `fetch` and `produce` resolve with requests per second.
  * @param {Load} load
@@ -49,11 +61,12 @@ async function open(load, hasAcls) {
   const topics = TOPICS.slice(0, load.topics)
   const cluster = await createCluster({ brokers: 1, topics, config: hasAcls ? AUTHORIZER : {} })
   const admin = cluster.kafka().admin()
-  if (hasAcls) await admin.createAcls({ acl: RULES })
-  const producer = cluster.kafka().producer()
+  // The broker would drop the repeats of an idempotent batch.
+  const producer = cluster.kafka().producer({ idempotent: false })
   for (const topic of topics) await producer.send({ topic, messages: makeRecords(load.records, load.bytes) })
 
-  const [address] = await cluster.listen({ users: { [LOGIN.user]: LOGIN.password } })
+  const [address] = await cluster.listen({ users: { [LOGIN.user]: LOGIN.password, [ROOT.user]: ROOT.password } })
+  if (hasAcls) await createAcls(address)
   const client = new Client(address, LOGIN)
   const foreign = await client.ask('Metadata 4', { topics: [{ name: 'payroll' }], allowAutoTopicCreation: false })
   assert.equal(foreign.topics[0].errorCode === TOPIC_AUTHORIZATION_FAILED, hasAcls)

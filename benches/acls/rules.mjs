@@ -11,14 +11,13 @@ export const USER = 'shop'
 
 /**
  * @param {number} count
- * @param {(at: number) => Partial<import('kafkajs').AclEntry>} differences
- * @returns {import('kafkajs').AclEntry[]}
+ * @param {(at: number) => object} differences
  */
 const rules = (count, differences) =>
   Array.from({ length: count }, (_, at) => ({
     resourceType: AclResourceTypes.TOPIC,
     resourceName: 'shop.orders.0',
-    resourcePatternType: LITERAL,
+    patternType: LITERAL,
     principal: `User:other-${at}`,
     host: '*',
     operation: at % 2 ? READ : WRITE,
@@ -30,9 +29,9 @@ const principal = `User:${USER}`
 export const RULES = [
   ...rules(250, (at) => (at % 5 ? {} : DENY)),
   ...rules(50, (at) => ({ principal, host: `10.${at}.0.0/16`, ...DENY })),
-  ...rules(248, (at) => ({ resourceName: PREFIXES[at % PREFIXES.length], resourcePatternType: PREFIXED })),
+  ...rules(248, (at) => ({ resourceName: PREFIXES[at % PREFIXES.length], patternType: PREFIXED })),
   ...rules(50, () => ({ resourceName: '*' })),
   ...rules(200, (at) => ({ principal, resourceName: `team-${at}.events` })),
-  ...rules(200, (at) => ({ principal, resourceName: `shop.team-${at}.`, resourcePatternType: PREFIXED })),
-  ...rules(2, () => ({ principal, resourceName: 'shop.orders.', resourcePatternType: PREFIXED })),
+  ...rules(200, (at) => ({ principal, resourceName: `shop.team-${at}.`, patternType: PREFIXED })),
+  ...rules(2, () => ({ principal, resourceName: 'shop.orders.', patternType: PREFIXED })),
 ]
