@@ -1,6 +1,6 @@
 //! The records of the journal: a stored format, version 1. A position, an entry of a JMS message, a
 //! binding of a consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and
-//! `format` has version 3. An entry has version 3 if a client of AMQP 1.0 has failed its delivery
+//! `format` has version 3 or 4. An entry has version 3 if a client of AMQP 1.0 has failed its delivery
 //! or modified its annotations. A queue has version 2, with the same fields, if it is a stream
 //! whose topic could have its name but is `amq.stream.…`.
 //!
@@ -28,6 +28,8 @@
 //! 10 parameter   short vhost, short component,         short author (empty: none), short queue of a shovel's source exchange
 //!                short name. A global one has an       (empty: none), table with the value under the empty name
 //!                empty vhost and component
+//! 11 topic       short vhost, short user,              long write, long read
+//!    permission  short exchange
 //! 16 content     u64 message id, u32 piece             u32 length of the whole value, short exchange, short routing key,
 //!                                                      properties, body. The whole value, with its version, is cut into pieces
 //!                                                      of 512 KiB, numbered from 0
@@ -39,7 +41,7 @@
 //!                                                      u32 failures and, if it has any, table annotations (only in version 3)
 //! ```
 //!
-//! Kinds 1 to 10 are definitions. Each needs only those of lower kinds, so they are applied in the
+//! Kinds 1 to 11 are definitions. Each needs only those of lower kinds, so they are applied in the
 //! order of their keys. A record whose vhost, user, exchange, queue or content is missing is left
 //! over from a deletion, and is deleted at loading.
 //!
@@ -48,6 +50,8 @@
 //! definition's key and value.
 //! With version 3 it may also hold parameters, the exchange types of plugins, MD5 hashes, and
 //! patterns that need backtracking.
+//! With version 4 it may also hold topic permissions. A journal gets that version before its first
+//! one and keeps it, so that older builds, which would not enforce them, refuse only such journals.
 //!
 //! A build that adds a kind must also raise the version of `format`. After a `restore`, an unknown
 //! kind counts as another program's.
@@ -74,7 +78,10 @@ pub const RANKED_BINDING_VERSION: u8 = 2;
 pub const OLD_RULES_POLICY_VERSION: u8 = 2;
 /// A stream whose topic is `amq.stream.…` although the stream's own name would do.
 pub const SEPARATE_STREAM_VERSION: u8 = 2;
+/// The `format` of a journal that has never had a topic permission.
 pub const FORMAT_VERSION: u8 = 3;
+/// The newest `format`.
+pub const TOPIC_PERMISSIONS_FORMAT_VERSION: u8 = 4;
 /// The most bytes in the value of a content's record.
 pub const PIECE_BYTES: usize = 512 << 10;
 
@@ -88,6 +95,7 @@ pub const BINDING: u8 = 7;
 pub const POSITION: u8 = 8;
 pub const FORMAT: u8 = 9;
 pub const PARAMETER: u8 = 10;
+pub const TOPIC_PERMISSION: u8 = 11;
 pub const CONTENT: u8 = 16;
 pub const ENTRY: u8 = 17;
 const COPY_PREFIX: [u8; 13] = [POSITION, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -112,7 +120,10 @@ impl From<bytes::TryGetError> for LoadError {
 /// True for a definition of which the journal keeps a backup copy. Positions change too often for
 /// that; a queue that loses one only consumes its topic's records again.
 pub fn needs_copy(key: &[u8]) -> bool {
-    matches!(key.first().copied(), Some(VHOST..=BINDING | PARAMETER))
+    matches!(
+        key.first().copied(),
+        Some(VHOST..=BINDING | PARAMETER | TOPIC_PERMISSION)
+    )
 }
 
 /// The key of a definition's backup copy.
@@ -212,8 +223,8 @@ pub fn password_hash<D: Digest>(salt: &[u8], password: &[u8]) -> Vec<u8> {
     [salt, &D::digest([salt, password].concat())].concat()
 }
 
-/// Encodes the value of a permission's definition.
-pub fn permission(patterns: [&str; 3]) -> Vec<u8> {
+/// Encodes the value of a permission or a topic permission.
+pub fn permission(patterns: &[&str]) -> Vec<u8> {
     let mut to = vec![VERSION];
     patterns
         .iter()

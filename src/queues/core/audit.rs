@@ -135,9 +135,8 @@ const SETTINGS: &[Row] = &[
     works(Consumer, "exclusive", "Refuses other consumers.").unless("Only classic queues have exclusive consumers."),
     ignored(Consumer, "no-local", "As in RabbitMQ, a connection also receives its own messages."),
 
-    works(Definitions, "users vhosts permissions global_parameters policies exchanges queues bindings parameters", "Are imported."),
-    ignored(Definitions, "topic_permissions limits",
-        "tabmq has no topic permissions, and no limits for users and virtual hosts."),
+    works(Definitions, "users vhosts permissions topic_permissions global_parameters policies exchanges queues bindings parameters", "Are imported."),
+    ignored(Definitions, "limits", "tabmq has no limits for users and virtual hosts."),
 
     works(Connect, "accept-version heart-beat client-id", "Set the version, the heartbeats and the JMS client id."),
     works(Connect, "login passcode", "Log in to a port that has users.")

@@ -11,7 +11,8 @@ use crate::settings::ExchangeSettings;
 use crate::stats::Meter;
 use crate::traffic::Unmatched;
 use crate::{
-    Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, Value, VhostSpec,
+    Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, TopicPermission, Value,
+    VhostSpec,
 };
 
 /// RabbitMQ's exchange for copies of all messages. Tools expect it, but it gets none here.
@@ -91,6 +92,8 @@ pub(crate) struct Vhost {
     pub spec: VhostSpec,
     /// By user.
     pub permissions: SortedMap<Name, Permission>,
+    /// By user, and then by exchange. No user's map is empty.
+    pub topic_permissions: SortedMap<Name, SortedMap<Name, TopicPermission>>,
     pub policies: SortedMap<Name, Policy>,
     pub exchanges: SortedMap<Name, Exchange>,
     pub queues: SortedMap<Name, QueueId>,
@@ -123,6 +126,7 @@ impl Vhost {
         Self {
             spec,
             permissions: SortedMap::new(),
+            topic_permissions: SortedMap::new(),
             policies: SortedMap::new(),
             exchanges: built_in.into(),
             queues: SortedMap::new(),
@@ -259,7 +263,7 @@ fn dedup(queues: &mut Vec<QueueId>) {
 }
 
 /// The routing key, and those of the headers `CC` and `BCC`.
-fn keys(message: &Message) -> impl Iterator<Item = &[u8]> {
+pub(crate) fn keys(message: &Message) -> impl Iterator<Item = &[u8]> {
     let more = ["CC", "BCC"]
         .into_iter()
         .flat_map(|name| match message.header(name) {

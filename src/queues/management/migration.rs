@@ -9,6 +9,7 @@ use tabmq_queues::{Export, MessageId, Name, Value, amqp1};
 
 use crate::messages::exact;
 use crate::request::json::{Fields, merged};
+use crate::resources::topic_permissions::topic_permission_json;
 use crate::resources::{accounts, bindings, parameters, topology};
 
 /// The definitions as the API exports them, with ids and positions. The arguments keep their types,
@@ -102,6 +103,7 @@ fn contents(export: &Export, vhost: &Name) -> Json {
         "queues": Json::from_iter(queues),
         "bindings": Json::from_iter(bindings),
         "permissions": Json::from_iter(permissions),
+        "topic_permissions": Json::from_iter(all.topic_permissions(vhost).map(topic_permission_json)),
         "policies": Json::from_iter(policies),
         "parameters": Json::from_iter(
             parameters.map(|(component, name, value)| parameters::parameter_json(vhost, component, name, value))

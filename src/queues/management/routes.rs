@@ -15,7 +15,9 @@ use crate::request::response::{Reply, Response};
 use crate::request::{audit, listing};
 use crate::resources::bindings::Ends;
 use crate::resources::parameters::{self, SHOVEL};
-use crate::resources::{accounts, bindings, clients, health, status, topology, unsupported};
+use crate::resources::{
+    accounts, bindings, clients, health, status, topic_permissions, topology, unsupported,
+};
 
 /// What a handler has done, which decides when its response is sent.
 pub(crate) enum HandlerResult {
@@ -143,6 +145,14 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
         ["vhosts", vhost, "permissions"] => accounts::permissions(call, Some(vhost), None),
         ["users", user, "permissions"] => accounts::permissions(call, None, Some(user)),
         ["permissions", vhost, user] => accounts::permission(call, vhost, user),
+        ["topic-permissions"] | ["vhosts", _, "topic-permissions"] => {
+            topic_permissions::list(call, within, None)
+        }
+        ["users", user, "topic-permissions"] => topic_permissions::list(call, None, Some(user)),
+        // RabbitMQ reads the exchange in the path only for a DELETE.
+        ["topic-permissions", vhost, user] | ["topic-permissions", vhost, user, _] => {
+            topic_permissions::of_user(call, vhost, user)
+        }
         ["policies"] | ["policies", _] => accounts::policies(call, within),
         ["policies", vhost, name] => accounts::policy(call, vhost, name),
 
@@ -213,6 +223,15 @@ fn change(method: &str, path: &[&str], call: &mut Call) -> Option<Reply> {
         ("PUT", ["permissions", vhost, user]) => accounts::put_permission(call, vhost, user),
         ("DELETE", ["permissions", vhost, user]) => {
             accounts::delete(call, |queues| queues.delete_permission(vhost, user))
+        }
+        ("PUT", ["topic-permissions", vhost, user] | ["topic-permissions", vhost, user, _]) => {
+            topic_permissions::put(call, vhost, user)
+        }
+        ("DELETE", ["topic-permissions", vhost, user]) => {
+            topic_permissions::delete(call, vhost, user, None)
+        }
+        ("DELETE", ["topic-permissions", vhost, user, name]) => {
+            topic_permissions::delete(call, vhost, user, Some(name))
         }
         ("PUT", ["policies", vhost, name]) => accounts::put_policy(call, vhost, name),
         ("DELETE", ["policies", vhost, name]) => accounts::delete_policy(call, vhost, name),

@@ -3,6 +3,7 @@
 mod definitions;
 mod endpoints;
 mod jms;
+mod kafka_topics;
 mod logins;
 mod messages;
 mod parameters;

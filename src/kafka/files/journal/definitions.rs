@@ -3,7 +3,9 @@
 use bytes::{Buf, Bytes};
 use sha2::Sha256;
 use tabmq_journal::codec::{read_long, read_table};
-use tabmq_journal::record::{self, EXCHANGE, FORMAT, PARAMETER, PERMISSION, QUEUE, USER, VHOST};
+use tabmq_journal::record::{
+    self, EXCHANGE, FORMAT, PARAMETER, PERMISSION, QUEUE, TOPIC_PERMISSION, USER, VHOST,
+};
 use tabmq_journal::{Value, streams};
 
 /// The kinds of definitions that hold messages.
@@ -67,13 +69,13 @@ impl Queue {
 
 /// True for the key of a definition, a copy or a position.
 pub(super) fn is_definition(key: &[u8]) -> bool {
-    matches!(key, [VHOST..=PARAMETER, ..])
+    matches!(key, [VHOST..=TOPIC_PERMISSION, ..])
 }
 
 /// True for a `format` that this build does not know. Such a journal may refer to offsets in other
 /// places.
 pub(super) fn is_newer(key: &[u8], value: &[u8]) -> bool {
-    key == [FORMAT] && value.first() > Some(&record::FORMAT_VERSION)
+    key == [FORMAT] && value.first() > Some(&record::TOPIC_PERMISSIONS_FORMAT_VERSION)
 }
 
 /// True for what a server puts into an empty journal: the format, `/`, and guest with the password
@@ -91,7 +93,7 @@ pub(super) fn is_default(key: &[u8], value: &Bytes) -> bool {
             &["/"],
             record::vhost("Default virtual host", &[], None),
         )
-        || is(PERMISSION, &["/", "guest"], record::permission([".*"; 3]))
+        || is(PERMISSION, &["/", "guest"], record::permission(&[".*"; 3]))
         || is(
             USER,
             &["guest"],

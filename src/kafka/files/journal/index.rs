@@ -334,7 +334,8 @@ mod tests {
         let ended = index(&[marker, format, end]);
         assert!(ended.markers.is_empty() && ended.is_unused && !ended.is_newer);
         assert!(!index(&[marker, format, end, fence]).is_unused);
-        assert!(index(&[(&key, Some(&[2; 9]))]).is_newer && index(&[(&[9], Some(&[4]))]).is_newer);
+        assert!(index(&[(&key, Some(&[2; 9]))]).is_newer && index(&[(&[9], Some(&[5]))]).is_newer);
+        assert!(!index(&[(&[9], Some(&[4]))]).is_newer);
     }
 
     #[test]

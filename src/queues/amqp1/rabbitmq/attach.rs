@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use tabmq_queues::amqp1::LinkDescription;
-use tabmq_queues::{Binding, Destination, Message, Name, QueueSpec, Queues, SessionId};
+use tabmq_queues::{Binding, Destination, Name, QueueSpec, Queues, SessionId};
 
 use super::address::Address;
 use super::consume;
@@ -180,13 +180,9 @@ impl AttachHandler<'_> {
             self.queues.watch_queue(self.session, name);
         }
 
-        let (exchange, key) = address.clone().into_route();
-        let message = Message {
-            exchange,
-            routing_key: key.unwrap_or_default(),
-            ..Message::default()
-        };
-        self.queues.check_publish(self.session, &message)?;
+        // As in RabbitMQ, topic permissions refuse a transfer, and not its link.
+        let (exchange, _) = address.clone().into_route();
+        self.queues.check_exchange(self.session, &exchange)?;
         Ok(Some(address))
     }
 

@@ -18,7 +18,7 @@ use crate::store::record;
 use crate::vhost::Exchange;
 use crate::{
     Binding, Destination, Error, ErrorKind, ExchangeSpec, Name, Policy, QueueSpec, Queues,
-    SessionId,
+    SessionId, TopicAccess,
 };
 
 impl Queues {
@@ -221,6 +221,8 @@ impl Queues {
         }
 
         check_length("the routing key", &binding.key)?;
+        vhost.permit_keys(&client, TopicAccess::Read, source, [&binding.key[..]])?;
+
         let key = Bytes::copy_from_slice(&binding.key);
         let arguments = detach(&binding.arguments)?.sorted();
         Ok(Binding {

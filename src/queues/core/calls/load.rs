@@ -124,8 +124,16 @@ impl Queues {
             self.put_permission("/", "guest", Permission::new(".*", ".*", ".*")?)?;
         }
 
-        self.store
-            .define(record::key(record::FORMAT, &[]), record::encode_format());
+        // The stored format does not tell, if damage has taken its record.
+        let has_topic_permissions = self
+            .vhosts
+            .values()
+            .any(|it| !it.topic_permissions.is_empty());
+        self.store.require_format(if has_topic_permissions {
+            record::TOPIC_PERMISSIONS_FORMAT_VERSION
+        } else {
+            record::FORMAT_VERSION
+        });
         self.choose_jms_vhost();
         Ok(())
     }
@@ -180,6 +188,21 @@ impl Queues {
                     return Ok(false);
                 };
                 vhost.permissions.insert(user, permission);
+            }
+            Definition::TopicPermission {
+                vhost,
+                user,
+                exchange,
+                permission,
+            } => {
+                let Some(vhost) = self
+                    .vhosts
+                    .get_mut(&vhost)
+                    .filter(|_| self.users.contains_key(&user))
+                else {
+                    return Ok(false);
+                };
+                vhost.insert_topic_permission(user, exchange, permission);
             }
             Definition::Policy {
                 vhost,

@@ -40,6 +40,7 @@ mod stats;
 mod streams;
 pub(crate) mod termini;
 mod time;
+mod topic_permissions;
 mod traffic;
 pub(crate) mod transaction;
 mod views;

@@ -50,6 +50,9 @@ impl Queues {
         // This record goes first: if the server stops midway, the remaining records are orphans.
         self.store.undefine(&record::key(record::VHOST, &[name]));
         self.delete_parameters(name);
+        for user in Vec::from_iter(self.users.keys().cloned()) {
+            self.delete_topic_permissions(name, &user, None);
+        }
 
         let vhost = self.vhosts.get(name).ok_or_else(|| no_vhost(name))?;
         for user in vhost.permissions.keys() {
@@ -105,6 +108,9 @@ impl Queues {
                     .undefine(&record::key(record::PERMISSION, &[vhost_name, name]));
             }
         }
+        for vhost in Vec::from_iter(self.vhosts.keys().cloned()) {
+            self.delete_topic_permissions(&vhost, name, None);
+        }
 
         self.evict_all(
             |client| client.is_checked && *client.user == *name,
@@ -129,7 +135,7 @@ impl Queues {
         self.define(
             record::PERMISSION,
             &[vhost, user],
-            record::permission(patterns),
+            record::permission(&patterns),
         )?;
 
         self.forget_permits();
@@ -331,6 +337,6 @@ impl Queues {
     }
 }
 
-fn missing(what: &str, name: &str) -> Error {
+pub(super) fn missing(what: &str, name: &str) -> Error {
     ErrorKind::NotFound.because(format!("no {what} '{name}'"))
 }

@@ -15,11 +15,11 @@ use crate::shovel::ShovelId;
 use crate::state::Confirm;
 use crate::stats::Stat;
 use crate::store::Mark;
-use crate::vhost::{Route, Vhost, delay};
+use crate::vhost::{Route, Vhost, delay, keys};
 use crate::warnings::Warnings;
 use crate::{
     ConnectionId, DeathReason, DropReason, Error, ErrorKind, Event, Limits, Message, MessageId,
-    Name, Queues, SessionId, Value, amqp1, death,
+    Name, Queues, SessionId, TopicAccess, Value, amqp1, death,
 };
 
 /// The most bytes of a body that the trace shows.
@@ -88,6 +88,12 @@ impl Queues {
     pub fn check_publish(&self, session: SessionId, message: &Message) -> Result<(), Error> {
         let (state, vhost) = self.scope(session)?;
         self.check_message(session, state, vhost, message)
+    }
+
+    /// Makes the checks of `publish` that depend only on the exchange.
+    pub fn check_exchange(&self, session: SessionId, exchange: &Name) -> Result<(), Error> {
+        let (state, vhost) = self.scope(session)?;
+        check_exchange(state, vhost, exchange)
     }
 
     /// Checks a message, routes it, and puts it into its queues. Returns the message if it has no
@@ -172,6 +178,13 @@ impl Queues {
     ) -> Result<bool, Error> {
         let (client, vhost) = self.caller(session)?;
         vhost.permit(&client, Access::Write, exchange_named(&client.vhost, ""))?;
+        // Its consumer can't tell it from a message that has passed the exchange that it names.
+        vhost.permit_keys(
+            &client,
+            TopicAccess::Write,
+            &message.exchange,
+            keys(&message),
+        )?;
         let queue = self
             .lookup(&client.vhost, queue)
             .ok_or_else(|| not_found(queue_named(&client.vhost, queue)))?;
@@ -215,7 +228,6 @@ impl Queues {
     ) -> Result<(), Error> {
         let client = &session.client;
         let properties = &message.properties;
-        let resource = exchange_named(&client.vhost, &message.exchange);
 
         // A shovel moves messages that the server has accepted, perhaps under the higher limit of
         // another version.
@@ -230,20 +242,7 @@ impl Queues {
         )?;
         check_length("the routing key", &message.routing_key)?;
 
-        if session.permitted.as_ref() != Some(&message.exchange) {
-            vhost.permit(client, Access::Write, resource)?;
-        }
-        if vhost
-            .exchanges
-            .get(&message.exchange)
-            .ok_or_else(|| not_found(resource))?
-            .spec
-            .internal
-        {
-            return Err(
-                ErrorKind::AccessRefused.because(format!("cannot publish to internal {resource}"))
-            );
-        }
+        check_exchange(session, vhost, &message.exchange)?;
 
         properties
             .expiration
@@ -269,6 +268,7 @@ impl Queues {
             }
         }
 
+        vhost.permit_keys(client, TopicAccess::Write, &message.exchange, keys(message))?;
         if let Some(claimed) = properties
             .user_id
             .as_ref()
@@ -518,6 +518,27 @@ impl Queues {
             queues: queues.map(|queue| queue.name.clone()).collect(),
         });
     }
+}
+
+#[inline]
+fn check_exchange(session: &Session, vhost: &Vhost, exchange: &Name) -> Result<(), Error> {
+    let client = &session.client;
+    let resource = exchange_named(&client.vhost, exchange);
+    if session.permitted.as_ref() != Some(exchange) {
+        vhost.permit(client, Access::Write, resource)?;
+    }
+    if vhost
+        .exchanges
+        .get(exchange)
+        .ok_or_else(|| not_found(resource))?
+        .spec
+        .internal
+    {
+        return Err(
+            ErrorKind::AccessRefused.because(format!("cannot publish to internal {resource}"))
+        );
+    }
+    Ok(())
 }
 
 pub(super) fn check_body(message: &Message, most: usize) -> Result<(), Error> {

@@ -31,9 +31,10 @@ impl Queues {
     }
 
     pub(super) fn repair_vhost_of(&mut self, definition: &Definition) -> Result<(), Error> {
-        use Definition::{Exchange, Permission, Policy, Queue};
+        use Definition::{Exchange, Permission, Policy, Queue, TopicPermission};
         match definition {
             Permission { vhost, .. }
+            | TopicPermission { vhost, .. }
             | Policy { vhost, .. }
             | Exchange { vhost, .. }
             | Queue { vhost, .. } => self.repair_vhost(vhost),

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 
 use super::journal::{CommitAction, Mark};
+use super::record;
 use super::state::Store;
 use crate::Record;
 
@@ -31,6 +32,21 @@ impl Store {
         {
             self.definition_bytes -= journal_bytes(&key, &old);
         }
+    }
+
+    /// Raises the journal's format to this version, unless it has a later one.
+    pub(crate) fn require_format(&mut self, version: u8) {
+        self.define(
+            vec![record::FORMAT],
+            vec![version.max(self.format_version())],
+        );
+    }
+
+    /// The version of the journal's format, which is at least the one that this build writes.
+    pub(super) fn format_version(&self) -> u8 {
+        let stored = self.definitions.get(&[record::FORMAT][..]);
+        let stored = stored.and_then(|(value, _)| value.first().copied());
+        stored.unwrap_or_default().max(record::FORMAT_VERSION)
     }
 
     /// Deletes a definition, if it is stored.

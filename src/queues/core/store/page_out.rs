@@ -54,7 +54,7 @@ impl Store {
             // Tells the next server that no entries follow: see `delete_leftover`.
             self.write_definition(
                 record::key(record::FORMAT, &[]).into(),
-                Some(record::encode_format().into()),
+                Some(vec![self.format_version()].into()),
             );
         }
     }

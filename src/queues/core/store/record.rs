@@ -14,7 +14,7 @@ use crate::entry::{Entry, QueueId};
 use crate::parameter::{Parameter, ParameterKey};
 use crate::{
     Binding, DeathReason, Destination, ExchangeSpec, Message, MessageId, Name, Permission, Policy,
-    QueueSpec, Table, User, VhostSpec,
+    QueueSpec, Table, TopicPermission, User, VhostSpec,
 };
 
 /// All versions are below this, so a value that begins with text is not taken for a newer version.
@@ -40,7 +40,7 @@ pub(crate) enum Key {
 impl Key {
     pub(crate) fn read(mut key: &[u8]) -> Result<Self, LoadError> {
         Ok(match key.try_get_u8()? {
-            VHOST..=PARAMETER => Self::Definition,
+            VHOST..=TOPIC_PERMISSION => Self::Definition,
             CONTENT => Self::Content(MessageId(read_id(&mut key)?), key.try_get_u32()?),
             ENTRY => Self::Entry(QueueId(read_id(&mut key)?), MessageId(read_id(&mut key)?)),
             kind => return Err(newer(format!("the kind {kind}"))),
@@ -78,7 +78,7 @@ fn newest_version(key: &[u8]) -> u8 {
         Some(&QUEUE) => SEPARATE_STREAM_VERSION,
         Some(&BINDING) => RANKED_BINDING_VERSION,
         Some(&POSITION) => POSITION_VERSION,
-        Some(&FORMAT) => FORMAT_VERSION,
+        Some(&FORMAT) => TOPIC_PERMISSIONS_FORMAT_VERSION,
         Some(&ENTRY) => AMENDED_ENTRY_VERSION,
         _ => VERSION,
     }
@@ -96,7 +96,7 @@ fn is_key(mut key: Bytes) -> Option<bool> {
     let (names, rest) = match kind {
         VHOST | USER => (1, 0),
         PERMISSION..=QUEUE => (2, 0),
-        BINDING | PARAMETER => (3, 0),
+        BINDING | PARAMETER | TOPIC_PERMISSION => (3, 0),
         POSITION | CONTENT => read_id(&mut key).map(|_| (0, 4)).ok()?,
         ENTRY => (0, 16),
         _ => (0, 0),
@@ -275,10 +275,6 @@ pub(crate) fn binding_key(vhost: &str, source: &str, binding: &Binding) -> Vec<u
     key
 }
 
-pub(crate) fn encode_format() -> Vec<u8> {
-    vec![FORMAT_VERSION]
-}
-
 /// True for the format record that 0.3.0 wrote.
 pub(crate) fn is_first_format(key: &[u8], value: &[u8]) -> bool {
     key == [FORMAT] && value == [VERSION]
@@ -378,6 +374,12 @@ pub(crate) enum Definition {
     Parameter {
         key: ParameterKey,
         parameter: Parameter,
+    },
+    TopicPermission {
+        vhost: Name,
+        user: Name,
+        exchange: Name,
+        permission: TopicPermission,
     },
 }
 
@@ -538,6 +540,20 @@ impl Definition {
                         author,
                         queue,
                     },
+                }
+            }
+            TOPIC_PERMISSION => {
+                let vhost = short(key)?;
+                let user = short(key)?;
+                Self::TopicPermission {
+                    permission: TopicPermission::stored(
+                        &vhost,
+                        &user,
+                        [&long(value)?, &long(value)?],
+                    ),
+                    exchange: short(key)?,
+                    vhost,
+                    user,
                 }
             }
             _ => Self::Format,

@@ -8,7 +8,7 @@ use crate::request::call::Call;
 use crate::request::json::merged;
 use crate::request::response::{Reply, bad_request};
 use crate::resources::status::{cluster_name, version};
-use crate::resources::{accounts, bindings, parameters, topology};
+use crate::resources::{accounts, bindings, parameters, topic_permissions, topology};
 
 /// The definitions of all virtual hosts, or of one. In the latter case the items don't name it, so
 /// that they can be loaded into another.
@@ -74,7 +74,7 @@ pub(crate) fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
             "vhosts": Json::from_iter(state.vhosts().map(|(name, spec)| accounts::vhost_json(name, spec))),
             "users": accounts::users(call, false)?,
             "permissions": accounts::permissions(call, None, None)?,
-            "topic_permissions": Vec::<Json>::new(),
+            "topic_permissions": topic_permissions::list(call, None, None)?,
             "global_parameters": parameters::stored_globals(state),
         }),
     };

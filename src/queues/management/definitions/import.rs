@@ -23,7 +23,7 @@ use crate::request::json::{Fields, invalid, wrong};
 use crate::request::response::{Reply, Response, bad_request};
 use crate::resources::parameters::{self, SHOVEL};
 use crate::resources::unsupported::lacking_component;
-use crate::resources::{accounts, bindings, topology};
+use crate::resources::{accounts, bindings, topic_permissions, topology};
 
 /// Imports one item of a list in the definitions.
 type Load = fn(&mut Import, Fields) -> Result<(), Error>;
@@ -33,10 +33,11 @@ type Load = fn(&mut Import, Fields) -> Result<(), Error>;
 const LISTS: [(&str, Load); 10] = [
     ("users", |import, fields| import.user(fields)),
     ("vhosts", |import, fields| import.vhost(fields)),
-    ("permissions", |import, fields| import.permission(fields)),
-    ("topic_permissions", |import, _| {
-        import.skip("tabmq has no topic permissions")
+    // These restrict the permissions, so they come first, in case the server stops midway.
+    ("topic_permissions", |import, fields| {
+        import.topic_permission(fields)
     }),
+    ("permissions", |import, fields| import.permission(fields)),
     ("global_parameters", |import, fields| {
         import.global_parameter(fields)
     }),
@@ -314,14 +315,27 @@ impl Import<'_> {
         }
     }
 
-    fn permission(&mut self, fields: Fields) -> Result<(), Error> {
-        let vhost = self.open(fields)?;
+    /// The user whom a permission is for.
+    fn known_user<'a>(&self, fields: Fields<'a>) -> Result<&'a str, Error> {
         let user = fields.name("user")?;
         if self.queues.user(user).is_none() {
             return Err(invalid(format!(
                 "there is no user '{user}'. Add it to the list users"
             )));
         }
+        Ok(user)
+    }
+
+    /// One that can't be loaded fails the import, because its user would otherwise get all keys.
+    fn topic_permission(&mut self, fields: Fields) -> Result<(), Error> {
+        let vhost = self.open(fields)?;
+        let user = self.known_user(fields)?;
+        topic_permissions::store(self.queues, &vhost, user, fields)
+    }
+
+    fn permission(&mut self, fields: Fields) -> Result<(), Error> {
+        let vhost = self.open(fields)?;
+        let user = self.known_user(fields)?;
         fields.require(&["configure", "write", "read"])?;
         // PCRE has more than the patterns here, such as recursion.
         match accounts::permission_of(fields) {

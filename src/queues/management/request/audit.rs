@@ -9,7 +9,7 @@ use tabmq_queues::audit::Place;
 
 /// The fields of each list besides `name` and `vhost`. Some only repeat the request's path, or name
 /// the only node.
-const FIELDS: [(&str, &[&str]); 9] = [
+const FIELDS: [(&str, &[&str]); 10] = [
     (
         "users",
         &[
@@ -27,6 +27,10 @@ const FIELDS: [(&str, &[&str]); 9] = [
     (
         "permissions",
         &["user", "username", "configure", "write", "read"],
+    ),
+    (
+        "topic_permissions",
+        &["user", "username", "exchange", "write", "read"],
     ),
     (
         "policies",
@@ -60,6 +64,8 @@ pub(crate) fn fields(
     handled: &[&str],
     owner: &dyn Display,
 ) {
+    // A path has a hyphen where the definitions have an underscore.
+    let list = list.replace('-', "_");
     let Some((_, known)) = FIELDS.iter().find(|(name, _)| *name == list) else {
         return;
     };

@@ -6,5 +6,6 @@ pub(crate) mod clients;
 pub(crate) mod health;
 pub(crate) mod parameters;
 pub(crate) mod status;
+pub(crate) mod topic_permissions;
 pub(crate) mod topology;
 pub(crate) mod unsupported;

@@ -28,7 +28,7 @@ pub(crate) fn answer(method: &str, path: &[&str]) -> Reply<Json> {
     Err(match (method, path) {
         ("GET", _) if is_list => return Ok(Json::Array(Vec::new())),
         // Clients compare the reason of a missing item with RabbitMQ's.
-        ("GET", ["parameters" | "operator-policies" | "topic-permissions", ..]) => Response::json(
+        ("GET", ["parameters" | "operator-policies", ..]) => Response::json(
             404,
             &json!({ "error": "Object Not Found", "reason": "Not Found", "hint": sentence }),
         ),
@@ -48,8 +48,6 @@ fn lacking(path: &[&str]) -> Option<(String, bool)> {
         ["operator-policies", ref rest @ ..] => ("operator policies", rest.len() < 2),
         ["vhost-limits", ref rest @ ..] => ("limits for virtual hosts", rest.len() < 2),
         ["user-limits", ref rest @ ..] => ("limits for users", rest.len() < 2),
-        ["topic-permissions", ref rest @ ..] => ("topic permissions", rest.is_empty()),
-        ["vhosts" | "users", _, "topic-permissions"] => ("topic permissions", true),
         ["extensions"] => ("extensions of RabbitMQ's management page", true),
         ["stream", ref rest @ ..] => ("stream protocol and no super streams", rest.len() < 3),
         ["traces" | "trace-files", ref rest @ ..] => ("tracing plugin", rest.len() < 2),

@@ -252,7 +252,6 @@ fn a_field_that_nothing_reads_warns_and_an_export_has_none() {
         PUT queues/v/q {"type":"quorum","durable":true} => 201
         POST definitions {"vhosts":[{"name":"v","limits":[{"max-queues":1}]}]} => 200
         POST definitions/v {"queues":[],"limits":{"max-queues":1}} => 200
-        POST definitions {"topic_permissions":[{}]} => 200
         POST definitions {"global_parameters":[{"name":"g"}]} => 200"#,
     );
     let names = Vec::from_iter(

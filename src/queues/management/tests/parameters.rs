@@ -161,11 +161,6 @@ fn what_tabmq_lacks_is_named() {
             "limits for users",
         ),
         (
-            "users/guest/topic-permissions",
-            "topic-permissions/%2F/guest",
-            "topic permissions",
-        ),
-        (
             "stream/connections",
             "stream/super-streams/%2F/s",
             "stream protocol",

@@ -145,6 +145,14 @@ impl Subscriptions {
         from: &Destination,
         queues: &mut Queues,
     ) -> Result<ConsumerId, Refusal> {
+        // RabbitMQ makes this check before it uses its channel, so the text has no reply code.
+        if let Destination::Topic(_) = from {
+            let (exchange, key) = from.route();
+            queues
+                .check_binding_key(self.session, exchange, key.as_bytes())
+                .map_err(|error| Refusal::new("access_refused", error.text).fatal())?;
+        }
+
         let prefetch = number_in(frame, "prefetch-count")?.unwrap_or(self.prefetch);
         let mode = match frame.header("ack").map(|mode| &mode[..]) {
             None | Some(b"auto") => AckMode::Auto,

@@ -104,6 +104,8 @@ fn a_newer_or_damaged_record_is_refused_and_none_panics() {
     h.bind(A, "ring", to_queue("q", "1")).unwrap();
     h.put_parameter("/", "other", "p", int(1), Author::default())
         .unwrap();
+    h.put_topic_permission("/", "guest", "x", "^a", "^b")
+        .unwrap();
     h.flush();
     let load = |changed: i64, record: Record| {
         let mut queues = Queues::new(
@@ -141,7 +143,7 @@ fn a_newer_or_damaged_record_is_refused_and_none_panics() {
             .unwrap_err()
             .0
         };
-        assert!(refusal(key.clone(), changed(&value, 0, 4)).contains("the format version 4"));
+        assert!(refusal(key.clone(), changed(&value, 0, 5)).contains("the format version 5"));
         assert!(refusal(changed(key, 0, 99), value.clone()).contains("the kind 99"));
         for at in 0..value.len().min(60) {
             assert!(refusal(key.clone(), value.slice(..at)).contains("damaged"));

@@ -19,5 +19,6 @@ mod settings;
 mod shovels;
 mod shovels_lose_nothing;
 mod streams;
+mod topic_permissions;
 mod traffic;
 mod transactions;

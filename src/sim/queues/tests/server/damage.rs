@@ -201,7 +201,7 @@ fn records_of_another_program_are_reported_and_ignored() {
 #[test]
 fn a_record_of_a_newer_version_is_refused_and_nothing_is_deleted() {
     let h = with_messages(1 << 20);
-    for (kind, version) in [(6, 3), (9, 4), (16, 3), (17, 4), (6, 99), (17, 255)] {
+    for (kind, version) in [(6, 3), (9, 5), (16, 3), (17, 4), (6, 99), (17, 255)] {
         let mut h = h.clone();
         h.kill_server();
         let record = h
