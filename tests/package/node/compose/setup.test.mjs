@@ -142,6 +142,25 @@ test("RabbitMQ's tools become definitions", (t) => {
   }
 })
 
+test('a topic permission is applied, and one that may be missing closes the ports', (t) => {
+  const add = 'rabbitmqctl add_user ann p; rabbitmqctl set_permissions ann . . .'
+  const restrict = "rabbitmqctl set_topic_permissions -p / ann amq.topic '^{username}' ''"
+  const { lists, warnings, queueServices } = withScript(t, `${add}; ${restrict}`)
+  const expected = { user: 'ann', vhost: '/', exchange: 'amq.topic', write: '^{username}', read: '' }
+  assert.deepEqual([lists.at(-1), warnings, queueServices[0].doubts], [{ topic_permissions: [expected] }, [], []])
+  assert.equal(queueServices[0].definitions.at(-1).ignore, undefined, 'a mistake in it must fail the start')
+
+  for (const unclear of [
+    `is-prod && ${restrict}`,
+    'rabbitmqctl set_topic_permissions ann amq.topic "$(pattern)" .',
+    'curl -u guest:guest -X PUT -d @rule.json http://mq:15672/api/topic-permissions/%2F/ann',
+  ]) {
+    const [{ doubts }] = withScript(t, `${add}; ${unclear}`).queueServices
+    assert.match(doubts.join(), /can't apply the topic permissions/, unclear)
+  }
+  assert.deepEqual(withScript(t, `is-prod && ${restrict}`).queueServices[0].doubts, [], 'there is no such user')
+})
+
 test('undecided commands make topics, configs and queues with a warning, but give no access', (t) => {
   const alter = 'kafka-configs --alter --topic a --add-config retention.ms=5'
   const grant = 'rabbitmqctl add_user u p; rabbitmqctl set_permissions guest . . .; rabbitmqadmin import /in/users.json'

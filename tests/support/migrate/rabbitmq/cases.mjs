@@ -1,6 +1,7 @@
 // Migrations to a RabbitMQ-compatible broker. tests/package/migrate/rabbitmq.test.mjs runs them with tabmq as the
 // target, and tests/clients/migrate/rabbitmq/compare.mjs with RabbitMQ.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { createConnection } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -285,6 +286,33 @@ export const MORE = {
     const again = await move({ dryRun: true })
     assert.deepEqual(named(again.conflicts), ['global parameter rules-limit', 'user rules-ann'])
     assert.deepEqual(named(again.items.filter(({ action }) => action === 'create')), ['shovel forward'])
+  },
+
+  async 'topic permissions move, and allow the same keys in a renamed virtual host'(t, target) {
+    const { source, api, move, createVhost } = await setUp(t, target, 'keys')
+    await source.client.assertExchange('events', 'topic')
+    await source.api('PUT', 'users/keys-ann', { password: 'secret', tags: '' })
+    await source.api('PUT', 'permissions/%2F/keys-ann', ALL)
+    const rule = { write: '^{vhost}{username}$', read: '' }
+    for (const exchange of ['amq.topic', 'events'])
+      await source.api('PUT', 'topic-permissions/%2F/keys-ann', { exchange, ...rule })
+
+    await createVhost()
+    for (let run = 0; run < 2; run++) await move()
+    for (const exchange of ['amq.topic', 'events']) {
+      const ann = await clientOf(t, urlOf(target, 'keys', 'keys-ann:secret'))
+      await ann.send(exchange, '/keys-ann', ['allowed'])
+      ann.publish(exchange, 'keyskeys-ann', Buffer.from('refused'))
+      assert.match(String(await once(ann, 'error')), /write access to topic 'keyskeys-ann'/)
+    }
+
+    await api('PUT', 'topic-permissions/keys/keys-ann', { exchange: 'events', write: '.*', read: '' })
+    await source.api('DELETE', 'topic-permissions/%2F/keys-ann/amq.topic')
+    const { conflicts } = await move({ dryRun: true })
+    assertListed(conflicts, 'keys-ann on events', /differs in: write/)
+    assertListed(conflicts, 'keys-ann on amq.topic', /the source no longer has it/)
+    await api('DELETE', 'topic-permissions/keys/keys-ann/amq.topic')
+    assert.deepEqual(named((await move({ dryRun: true })).conflicts), ['topic permission keys-ann on events'])
   },
 
   async 'queues are adapted to what RabbitMQ 4.3 accepts, and the plan says so'(t, target) {

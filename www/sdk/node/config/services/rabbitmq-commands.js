@@ -92,6 +92,14 @@ export function declaredBy(words, defaultUser) {
 }
 
 /**
+ * True for a call of `rabbitmqctl` or of the management API that sets a topic permission.
+ * @param {string[]} words
+ */
+export const setsTopicPermission = (words) =>
+  words.includes('set_topic_permissions') ||
+  (words.some((word) => word.includes('/api/topic-permissions/')) && words.some((word) => word.endsWith('PUT')))
+
+/**
  * Keeps only the kinds of definitions that give no access. It is for a command that may not run.
  * @param {string} text
  */
@@ -114,6 +122,8 @@ function declaredByCtl(words) {
   const [vhost = '/'] = flagValues(words, '-p', '--vhost')
   if (action === 'set_permissions' && rest.length >= 3)
     return { permissions: [{ user: name, vhost, configure: rest[0], write: rest[1], read: rest[2] }] }
+  if (action === 'set_topic_permissions' && rest.length >= 3)
+    return { topic_permissions: [{ user: name, vhost, exchange: rest[0], write: rest[1], read: rest[2] }] }
   if (action === 'add_vhost' && name) return { vhosts: [{ name }] }
   if (action === 'set_parameter')
     return { parameters: [{ vhost, component: name, name: rest[0], value: JSON.parse(rest[1]) }] }

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 
 /** @typedef {{ [field: string]: unknown, value?: Record<string, unknown> }} Item */
 
+const PERMISSION_LISTS = ['permissions', 'topic_permissions']
 const URI = /^(amqps?:\/\/)(?:([^/?]*)@)?([^/?:@]+)(?::(\d+))?([/?].*)?$/is
 
 /**
@@ -75,7 +76,17 @@ export function replacesGuest(files) {
  */
 export const needsUser = (text, user) =>
   usersIn([{ text }]).some(({ name }) => name === user) ||
-  itemsOf(parseDefinitions(text), 'permissions').some((item) => item.user === user)
+  PERMISSION_LISTS.some((list) => itemsOf(parseDefinitions(text), list).some((item) => item.user === user))
+
+/**
+ * True if the definitions have a topic permission for one of these users.
+ * @param {string} text
+ * @param {{ name?: unknown }[]} users
+ */
+export function restrictsAny(text, users) {
+  const names = new Set(users.map(({ name }) => name))
+  return itemsOf(parseDefinitions(text), 'topic_permissions').some(({ user }) => names.has(user))
+}
 
 /**
  * Points the shovels that connect to this service at localhost, and removes the permissions of a replaced default user.
@@ -105,8 +116,10 @@ export function localDefinitions(text, { hosts, ports, replaced }) {
     for (const key of component === 'shovel' ? ['src-uri', 'dest-uri'] : [])
       if (value?.[key]) value[key] = Array.isArray(value[key]) ? value[key].map(localUri) : localUri(value[key])
 
-  if (replaced !== undefined && Array.isArray(definitions.permissions))
-    definitions.permissions = definitions.permissions.filter((item) => item?.user !== replaced)
+  for (const list of replaced === undefined ? [] : PERMISSION_LISTS) {
+    const items = definitions[list]
+    if (Array.isArray(items)) definitions[list] = items.filter((item) => item?.user !== replaced)
+  }
 
   const after = jsonOf(definitions)
   return after === before ? text : (after ?? text)

@@ -5,9 +5,9 @@ import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { pairIn } from './certificates.js'
 import { rabbitmqVersionIn } from './image-versions.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
-import { ALL, accountsOf, declaredBy, withoutAccess } from './rabbitmq-commands.js'
+import { ALL, accountsOf, declaredBy, setsTopicPermission, withoutAccess } from './rabbitmq-commands.js'
 import { extractLimits, isHarmless, rabbitmqGaps, rabbitmqSettings } from './rabbitmq-conf.js'
-import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, usersIn } from './rabbitmq-definitions.js'
+import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, restrictsAny, usersIn } from './rabbitmq-definitions.js'
 import { loginDoubts } from './rabbitmq-users.js'
 import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 
@@ -140,6 +140,13 @@ export function rabbitmqService(service, context) {
       users.some((one) => mayMentionUser(words, one.name) && !keepsPassword(words, one)),
   )
   if (revoking) doubts.push(`tabmq can't apply its command ${changeOf(revoking)}`)
+  if (
+    unappliedCommands.some(
+      (words) => setsTopicPermission(words) && users.some((one) => mayMentionUser(words, one.name)),
+    ) ||
+    conditionalDefinitions.some(({ text }) => restrictsAny(text, users))
+  )
+    doubts.push("tabmq can't apply the topic permissions that its script sets")
   if (guest && usersIn(conditionalDefinitions).some((one) => one.name === 'guest' && !isUsualGuest(one)))
     doubts.push("tabmq can't tell whether its script gives guest another password")
 
@@ -168,6 +175,8 @@ export function rabbitmqService(service, context) {
   const definitions = [...mounted, ...commandDefinitions].map((file) => ({
     ...file,
     text: localDefinitions(file.text, localOptions),
+    // Going on without a topic permission would give its user all keys, so a mistake in these fails the start.
+    ...(restrictsAny(file.text, users) && { ignore: undefined }),
   }))
   if (user !== 'guest' && effectiveUser?.password === 'guest' && !definesDefaultUser && !settings.get('default_pass'))
     warnings.push(`${name} has no password for its default user, so the password is guest`)

@@ -71,6 +71,15 @@ import { createHash } from 'node:crypto'
  */
 
 /**
+ * The patterns of the routing keys that a user may use with an exchange.
+ * @typedef {object} TopicPermission
+ * @property {string} user
+ * @property {string} exchange
+ * @property {string} write
+ * @property {string} read
+ */
+
+/**
  * A user, with the hash of the password.
  * @typedef {object} User
  * @property {string} name
@@ -85,6 +94,7 @@ import { createHash } from 'node:crypto'
  * @property {string} name
  * @property {{ description: string, tags: string[], default_queue_type: string }} metadata
  * @property {Permission[]} permissions
+ * @property {TopicPermission[]} topic_permissions
  * @property {Policy[]} policies
  * @property {Parameter[]} parameters
  *

@@ -14,6 +14,7 @@ import {
   whyNotAllowed,
   permissionSetting,
   shovelSetting,
+  topicPermissionSetting,
   userSetting,
   vhostSetting,
 } from './settings.js'
@@ -292,9 +293,16 @@ class RabbitmqStep {
     for (const vhost of definitions.vhosts) {
       const name = this.#names.get(vhost.name)
       if (name === undefined) continue
-      for (const permission of vhost.permissions) {
-        const setting = permissionSetting(vhost, name, permission)
-        if (users.has(permission.user)) await this.#accounts.plan(setting, done, !target.vhosts.has(name))
+      // Topic permissions come first, so that an interrupted run leaves no user with more rights than on the source.
+      const permissions = [
+        ...vhost.topic_permissions.map((one) => ({
+          user: one.user,
+          setting: topicPermissionSetting(vhost, name, one),
+        })),
+        ...vhost.permissions.map((one) => ({ user: one.user, setting: permissionSetting(vhost, name, one) })),
+      ]
+      for (const { user, setting } of permissions) {
+        if (users.has(user)) await this.#accounts.plan(setting, done, !target.vhosts.has(name))
         else target.settings.set(setting.path, undefined)
       }
     }

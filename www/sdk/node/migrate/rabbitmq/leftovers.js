@@ -2,7 +2,7 @@
 import { NOT_FOUND } from '../../../amqp-client/index.js'
 import { nameIn } from './definitions.js'
 import { EXCHANGE, RECORDS } from './names.js'
-import { whyNotAllowed } from './settings.js'
+import { readSetting, whyNotAllowed } from './settings.js'
 
 const ADVICE = `Delete it on the target too. To keep it, delete only the queue '${RECORDS}' and the exchange '${EXCHANGE}' there, so that the next run copies all its messages anew`
 
@@ -68,7 +68,7 @@ export async function planLeftovers(moved, source, { target, topology, vhost }) 
  * @param {Pick<import('./queue.js').Context, 'target' | 'topology'>} context
  */
 async function exists({ kind, name, path }, { target, topology }) {
-  if (path) return Boolean(await target.api?.get(path))
+  if (path) return Boolean(await readSetting(target.api, { kind, path }))
   const check = kind === 'queue' ? 'checkQueue' : 'checkExchange'
   return (await topology.connection?.attempt((channel) => channel[check](name)))?.refusal?.code !== NOT_FOUND
 }

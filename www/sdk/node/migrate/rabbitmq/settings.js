@@ -5,6 +5,7 @@ import { canonical, digestOf, nameIn } from './definitions.js'
 
 /** These global parameters don't move, because they describe the source's cluster, not the application. */
 const CLUSTER_PARAMETERS = ['cluster_name', 'cluster_tags', 'internal_cluster_id']
+const TOPIC_PERMISSION = 'topic permission'
 const URI = /^amqps?:\/\/(?:([^:@/]*)(?::[^@/]*)?@)?([^/?]*)(?:\/([^?]*))?/i
 
 /**
@@ -91,6 +92,27 @@ export function permissionSetting(vhost, target, { user, ...body }) {
 }
 
 /**
+ * @param {{ name: string }} vhost
+ * @param {string} target
+ * @param {import('./definitions.js').TopicPermission} permission
+ * @returns {Setting}
+ */
+export function topicPermissionSetting(vhost, target, { user, exchange, write, read }) {
+  // The application's keys don't change with the name of the virtual host, so the patterns keep the old name.
+  const variable = target === vhost.name ? '{vhost}' : vhost.name.replace(/[\\^$.|?*+()[\]{}]/g, '\\$&')
+  const moved = (/** @type {string} */ pattern) => pattern.split('{vhost}').join(variable)
+  const body = { exchange, write: moved(write), read: moved(read) }
+  return {
+    kind: TOPIC_PERMISSION,
+    name: nameIn(vhost, `${user} on ${exchange}`),
+    path: pathOf('topic-permissions', target, user, exchange),
+    body,
+    tag: 'administrator',
+    differences: differencesFrom(body),
+  }
+}
+
+/**
  * @param {import('./definitions.js').Globals} globals
  * @returns {Setting[]}
  */
@@ -158,6 +180,21 @@ export function whyNotAllowed({ api, absence }, tag) {
   return api.may(tag) ? undefined : `needs the tag '${tag}', which the user '${api.username}' lacks`
 }
 
+/**
+ * Resolves with a setting as the target has it, if it exists there.
+ * @param {Context['api']} api
+ * @param {Pick<Setting, 'kind' | 'path'>} setting
+ * @returns {Promise<Json | undefined>}
+ */
+export async function readSetting(api, { kind, path }) {
+  if (kind !== TOPIC_PERMISSION) return api?.get(path)
+  // RabbitMQ answers with the user's topic permissions for all exchanges.
+  const exchangeAt = path.lastIndexOf('/')
+  /** @type {Json[] | undefined} */
+  const all = await api?.get(path.slice(0, exchangeAt))
+  return all?.find(({ exchange }) => exchange === decodeURIComponent(path.slice(exchangeAt + 1)))
+}
+
 /** A group of settings that are planned one by one, and then applied and verified together. */
 export class Settings {
   #context
@@ -211,7 +248,8 @@ export class Settings {
   async apply() {
     const { api } = this.#context
     // A PUT would replace what somebody has made since the plan.
-    for (const { path, body } of this.#pending) if (!(await api?.get(path))) await api?.call('PUT', path, body)
+    for (const setting of this.#pending)
+      if (!(await readSetting(api, setting))) await api?.call('PUT', setting.path, setting.body)
   }
 
   async verify() {
@@ -233,8 +271,7 @@ export class Settings {
    */
   async #read({ kind, name, path }) {
     const { api } = this.#context
-    /** @type {Json | undefined} */
-    const existing = await api?.get(path)
+    const existing = await readSetting(api, { kind, path })
     if (kind !== 'user' || !existing || 'password_hash' in existing) return existing
     const definitions = await (this.#exported ??= api?.get('definitions'))
     return { ...existing, password_hash: definitions?.users?.find((user) => user.name === name)?.password_hash }
