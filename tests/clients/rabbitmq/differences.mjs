@@ -7,6 +7,12 @@ const refusedTune = (what, limit) =>
 /** @type {{ name: string, reason: string, rabbitmq: RegExp, tabmq: string }[]} */
 const DIFFERENCES = [
   {
+    name: 'topic permissions change and end',
+    reason: 'RabbitMQ deletes them with their exchange, so a user who declares that again may use all its keys.',
+    rabbitmq: /404 Not Found/,
+    tabmq: '200 [["exchange","x"],["read",""],["user","ann"],["vhost","v"],["write","^ann\\\\."]]',
+  },
+  {
     name: 'limits of tune',
     reason: 'tabmq says which value it refuses. RabbitMQ writes that into its log, and closes the socket.',
     rabbitmq: /the socket is closed\n\{"frameMax":4096\}(.*)\n.*\n(.*)\n.*\n/,

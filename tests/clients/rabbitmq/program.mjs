@@ -11,6 +11,7 @@ import queues from './cases/queues.mjs'
 import routing from './cases/routing.mjs'
 import settings from './cases/settings.mjs'
 import shovels from './cases/shovels.mjs'
+import topicPermissions from './cases/topic-permissions.mjs'
 import { Connection } from './probe.mjs'
 
 /** RabbitMQ's answers, so that `make test-more` needs no RabbitMQ. `UPDATE=1 make compare` writes them. */
@@ -27,6 +28,7 @@ export const CASES = {
   ...settings,
   ...exchangeTypes,
   ...shovels,
+  ...topicPermissions,
 }
 
 /**

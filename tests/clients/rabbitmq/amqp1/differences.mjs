@@ -19,11 +19,11 @@ export const DIFFERENCES = [
     /OTHER: disconnected/,
     'OTHER: outcome(code=1)',
   ]),
-  ...because(
-    'tabmq has no topic permissions and no limits for virtual hosts, in any protocol. It refuses to set them.',
-    ['permissions', /(amq.topic\/theirs): .*\n(.*to): .*/, '$1: released\n$2: released'],
-    ['limits and policies', /403\n.*/, '201\nmax-connections: open'],
-  ),
+  ...because('tabmq has no limits for virtual hosts, in any protocol. It refuses to set them.', [
+    'limits and policies',
+    /403\n.*/,
+    '201\nmax-connections: open',
+  ]),
   ...because('The link has agreed on the mode `first`, and tabmq settles each transfer so.', [
     'what is refused',
     /(a transfer with the mode second): .*/,

@@ -10,9 +10,19 @@ import conversions from './cases/conversions.mjs'
 import management from './cases/management.mjs'
 import publishing from './cases/publishing.mjs'
 import streams from './cases/streams.mjs'
+import topicPermissions from './cases/topic-permissions.mjs'
 import { DIFFERENCES } from './differences.mjs'
 
-const CASES = { ...connections, ...addresses, ...publishing, ...consuming, ...management, ...streams, ...conversions }
+const CASES = {
+  ...connections,
+  ...addresses,
+  ...publishing,
+  ...consuming,
+  ...management,
+  ...streams,
+  ...conversions,
+  ...topicPermissions,
+}
 
 /** Attaches the pair of links. Resolves with a function that makes a request. */
 async function manager(peer) {

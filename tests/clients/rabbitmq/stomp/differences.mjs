@@ -22,6 +22,13 @@ const inTurn = (texts) => (/** @type {string} */ lines, /** @type {RegExp} */ pa
 /** @type {{ name: string, reason: string, rabbitmq: RegExp, tabmq: string | ReturnType<typeof inTurn> }[]} */
 const DIFFERENCES = [
   {
+    name: 'topic permissions',
+    reason: 'RabbitMQ closes the WebSocket before it has sent this ERROR frame.',
+    rabbitmq: /SEND over WebSocket:/,
+    tabmq:
+      "$& ERROR ACCESS_REFUSED - write access to topic 'bob.a' in exchange 'amq.topic' in vhost '/' refused for user 'ann'\\0\\n",
+  },
+  {
     name: 'versions and heart-beats',
     reason: 'RabbitMQ gives the cause only in its log.',
     rabbitmq: /content-type:text\/plain message:Processing error/g,

@@ -9,8 +9,9 @@ import acks from './cases/acks.mjs'
 import connections from './cases/connections.mjs'
 import destinations from './cases/destinations.mjs'
 import messages from './cases/messages.mjs'
+import topicPermissions from './cases/topic-permissions.mjs'
 
-const CASES = { ...connections, ...destinations, ...acks, ...messages }
+const CASES = { ...connections, ...destinations, ...acks, ...messages, ...topicPermissions }
 
 /** RabbitMQ's answers, so that the tests need no RabbitMQ. `UPDATE=1 make compare` writes them. */
 export const RECORDING = new URL('answers.txt', import.meta.url)

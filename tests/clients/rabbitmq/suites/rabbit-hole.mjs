@@ -23,7 +23,6 @@ const DIFFERENCES = [
     /federation|\/api\/parameters.* (creates the parameter|returns the list of parameters)/,
   ],
   ['tabmq has no operator policies', 6, /operator-policies/],
-  ['tabmq has no topic permissions', 5, /topic-permissions/],
   ['tabmq has no limits for virtual hosts and users', 2, /-limits sets the limits/],
   ['tabmq has no AMQP 1.0', 1, /shovel using AMQP 1\.0/],
 ]
