@@ -36,7 +36,7 @@ function unpacked(t, path) {
 async function openWhole(t, path) {
   const { contents, settings, dataDir } = unpacked(t, path)
   const cluster = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
-  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 5)
+  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 6)
   const damage = []
   cluster.on('event', (event) => ['logRecovered', 'logDamaged'].includes(event.type) && damage.push(event))
   const found = await contentsOf(cluster)
@@ -78,7 +78,7 @@ test('an older folder has the current version before a broker changes its index'
   const before = sizes()
   const opening = open(t, { dataDir, brokers: undefined })
   await until('an index changes', () => sizes() !== before)
-  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 5)
+  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 6)
   await opening
 })
 

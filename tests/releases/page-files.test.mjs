@@ -33,7 +33,7 @@ const UNRELEASED = {
   'tabmq.clients/playground/rabbitmq 1.6': (known) => known.get('tabmq.clients/playground/rabbitmq 1.5'),
   'tabmq.clients/playground/kafka-endings 1.1': () => partsOf(ENDINGS),
   'tabmq.clients/playground/rabbitmq-endings 1.1': () => partsOf(ENDINGS),
-  'snapshot 8': (known) => [...known.get('snapshot 7'), '.jobFiles:list'],
+  'snapshot 9': (known) => [...known.get('snapshot 7'), '.jobFiles:list', '.acls:list'],
 }
 
 /**

@@ -319,7 +319,7 @@ fn entry_of(log: LogId, base: i64, chunk: &[u8]) -> Vec<u8> {
 async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
     let log = LogId::METADATA;
     let key = |base: i64| Array::of2(&log.to_string().into(), &JsValue::from_f64(base as f64));
-    for version in 1..=9 {
+    for version in 1..=10 {
         let name = format!("test/format-{version}");
         let old = database(&name, version).await;
         put(&old, "meta", &"name".into(), b"small").await;
@@ -395,7 +395,7 @@ async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
         let ours = Rexie::builder(&name).build().await.unwrap();
         assert_eq!(
             ours.version().unwrap(),
-            10,
+            11,
             "it has our format's number now"
         );
         ours.close();
@@ -414,7 +414,7 @@ async fn a_connection_makes_way_for_a_newer_version_and_fails_from_then_on() {
     };
     assert_eq!(execute(&db, op.clone()).await, IoResult::Done);
     let stores = ["meta", "segments", "chunks"];
-    let builder = Rexie::builder(NAME).version(11);
+    let builder = Rexie::builder(NAME).version(12);
     let newer = stores.iter().fold(builder, |builder, name| {
         builder.add_object_store(ObjectStore::new(name))
     });
@@ -448,7 +448,7 @@ async fn a_database_that_was_deleted_under_its_connection_is_not_made_anew() {
 #[wasm_bindgen_test]
 async fn a_database_of_a_newer_version_is_refused_and_stays_as_it_is() {
     const NAME: &str = "test/newer-version";
-    database(NAME, 11).await.close();
+    database(NAME, 12).await.close();
     let Err(refusal) = IndexedDb::open(NAME).await else {
         panic!("a newer database was opened")
     };
@@ -456,8 +456,8 @@ async fn a_database_of_a_newer_version_is_refused_and_stays_as_it_is() {
         format!("{refusal:?}").contains("written by a newer version of tabmq"),
         "{refusal:?}"
     );
-    let again = Rexie::builder(NAME).version(11).build().await.unwrap();
-    assert_eq!(again.version().unwrap(), 11);
+    let again = Rexie::builder(NAME).version(12).build().await.unwrap();
+    assert_eq!(again.version().unwrap(), 12);
     again.close();
 }
 

@@ -1,5 +1,8 @@
 // tabmq: a Kafka-compatible cluster in a browser tab. Importing this file does nothing else.
 export {
+  AclOperationTypes,
+  AclPermissionTypes,
+  AclResourceTypes,
   CompressionTypes,
   ConfigResourceTypes,
   ConfigSource,
@@ -15,6 +18,7 @@ export {
   KafkaJSSASLAuthenticationError,
   KafkaJSTimeout,
   RejectError,
+  ResourcePatternTypes,
   TabmqClusterInUseError,
   TabmqFileError,
   TabmqListenError,

@@ -7,7 +7,9 @@ use serde::Serialize;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use tabmq_client::{Admin, AdminCall, HangingTransaction, NewTopic, Resource, TransactionFilter};
+use tabmq_client::{
+    Acl, Admin, AdminCall, HangingTransaction, NewTopic, Resource, TransactionFilter,
+};
 
 use super::args::{ArgumentError, FromJs, field};
 use super::client::{Engine, ms};
@@ -159,6 +161,9 @@ impl FromJs for AdminCall {
                 member: field(args, "member")?,
                 instance: field(args, "instance")?,
             },
+            "createAcls" => AdminCall::CreateAcls(field(args, "acl")?),
+            "describeAcls" => AdminCall::DescribeAcls(field(args, "filter")?),
+            "deleteAcls" => AdminCall::DeleteAcls(field(args, "filters")?),
             "close" => AdminCall::Close,
             _ => return Err(ArgumentError::new(format!("there is no call `{call}`"))),
         })
@@ -190,6 +195,20 @@ impl FromJs for NewTopic {
             replication_factor: field(value, "replicationFactor")?,
             replicas: field(value, "replicas")?,
             configs: field(value, "configs")?,
+        })
+    }
+}
+
+impl FromJs for Acl {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
+        Ok(Acl {
+            resource_type: field(value, "resourceType")?,
+            resource_name: field(value, "resourceName")?,
+            resource_pattern_type: field(value, "resourcePatternType")?,
+            principal: field(value, "principal")?,
+            host: field(value, "host")?,
+            operation: field(value, "operation")?,
+            permission_type: field(value, "permissionType")?,
         })
     }
 }

@@ -31,8 +31,8 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, Skew};
 
 pub use admin::{
-    Admin, AdminCall, AdminReply, ConfigChange, HangingTransaction, NewPartitions, NewReplicas,
-    NewTopic, TransactionFilter,
+    Acl, Admin, AdminCall, AdminReply, ConfigChange, HangingTransaction, NewPartitions,
+    NewReplicas, NewTopic, TransactionFilter,
 };
 pub use assignor::{Assignor, Strategy};
 pub use broker_watch::BrokerWatch;

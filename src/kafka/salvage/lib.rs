@@ -12,6 +12,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod acls;
 mod chunk;
 mod committed;
 mod database;

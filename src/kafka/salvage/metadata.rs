@@ -1,11 +1,11 @@
-//! The topics and configs in what is left of the metadata log. Unlike the controller's image, this
-//! applies a record even if the records that it depends on are lost.
+//! The topics, configs and ACLs in what is left of the metadata log. Unlike the controller's image,
+//! this applies a record even if the records that it depends on are lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use tabmq_base::types::{LogId, Offset, TopicId, TopicName};
-use tabmq_controller::{MetadataRecord, PartitionState, Resource};
+use tabmq_base::types::{LogId, Offset, TopicId, TopicName, Uuid};
+use tabmq_controller::{Acl, MetadataRecord, PartitionState, Resource};
 use tabmq_protocol::control::{ControlRecord, read_control};
 use tabmq_protocol::records::{Record, decode_records};
 use tabmq_quorum::snapshot_end;
@@ -24,6 +24,7 @@ pub(crate) struct Metadata {
     pub names: BTreeMap<TopicId, TopicName>,
     pub partitions: BTreeMap<LogId, PartitionState>,
     pub configs: BTreeMap<Resource, Configs>,
+    pub acls: BTreeMap<Uuid, Acl>,
     pub removed: BTreeSet<TopicId>,
     pub gaps: Vec<Gap>,
     pub has_unindexed: bool,
@@ -161,6 +162,12 @@ impl Metadata {
                     Some(value) => configs.insert(name, value),
                     None => configs.remove(&name),
                 };
+            }
+            Ok(MetadataRecord::Acl { id, acl }) => {
+                self.acls.insert(id, acl);
+            }
+            Ok(MetadataRecord::RemoveAcl { id }) => {
+                self.acls.remove(&id);
             }
             _ => {}
         }

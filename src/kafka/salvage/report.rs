@@ -7,6 +7,8 @@ use serde::Serialize;
 use tabmq_base::coded::Coded;
 use tabmq_base::types::{Offset, PartitionIndex};
 
+use crate::acls::AclEntry;
+
 pub(crate) type Configs = BTreeMap<String, String>;
 /// By topic, and then by the partition's number as text.
 pub(crate) type ByPartition<T> = BTreeMap<String, BTreeMap<String, T>>;
@@ -17,6 +19,7 @@ pub struct Report {
     pub(crate) topics: Vec<TopicEntry>,
     pub(crate) groups: Vec<GroupEntry>,
     pub(crate) positions: Vec<Position>,
+    pub(crate) acls: Vec<AclEntry>,
     pub(crate) missing: Vec<Missing>,
     pub(crate) warnings: Vec<Coded>,
 }

@@ -11,6 +11,7 @@ use tabmq_controller::Resource;
 use tabmq_protocol::batch::BatchHeader;
 use tabmq_protocol::records::{Record, decode_records};
 
+use crate::acls::entries_of;
 use crate::committed::Committed;
 use crate::groups::Coordinators;
 use crate::host::{Host, Stopped};
@@ -474,6 +475,14 @@ impl Salvage {
                     offset,
                 });
             }
+        }
+
+        self.report.acls = entries_of(self.metadata.acls);
+        if !self.report.acls.is_empty() && !self.metadata.gaps.is_empty() {
+            self.report.warnings.push(coded!(
+                "aclsUncertain",
+                "Part of the metadata is lost, so ACLs may be missing, and deleted ones may be back. Check them before you let clients in."
+            ));
         }
 
         if self.has_unindexed && self.suspect_brokers.is_empty() {

@@ -63,6 +63,11 @@ test('the sample that reads a topic to its end prints its records, and ends', LI
   assert.deepEqual((await run(t, sampleWith(KAFKA, "to: 'latest'"), { kafka })).sort(), ['milk', 'tea'])
 })
 
+test('the sample for ACLs finds the one of the start and the one that it creates', LIMIT, async (t) => {
+  const sample = `${sampleWith(KAFKA, 'createAcls')}\nconsole.log(resources[0].acls.length)`
+  assert.deepEqual(await run(t, sample), ['2'])
+})
+
 test("the first samples for Kafka's and RabbitMQ's clients send and receive", LIMIT, async (t) => {
   const printed = await run(t, samplesOf(KAFKA)[0])
   await until('the record is printed', () => printed.includes('ann 2'))

@@ -13,7 +13,7 @@ test('reset leaves only the given definitions, and restore brings queues and mes
   await publish(channel, 'orders', numbers(3))
   await publish(channel, 'invoices', ['a'])
   const file = await cluster.snapshot()
-  assert.equal(JSON.parse(strFromU8(unzipSync(file)['manifest.json'])).version, 8)
+  assert.equal(JSON.parse(strFromU8(unzipSync(file)['manifest.json'])).version, 9)
   await publish(channel, 'orders', ['after the snapshot'])
   await assert.rejects(cluster.restore(file), { why: 'topicsExist', names: ['__queues'] })
   assert.equal((await channel.checkQueue('orders')).messageCount, 4, 'a refusal leaves the connection open')

@@ -130,7 +130,7 @@ test('a file that lacks a part, or differs from its manifest, is refused, also i
   const { cluster, before, files, changed } = await saved(t)
   const asVersion2 = (manifest) => {
     manifest.version = 2
-    for (const field of ['positions', 'missing', 'jobFiles']) delete manifest[field]
+    for (const field of ['positions', 'missing', 'jobFiles', 'acls']) delete manifest[field]
     for (const field of ['inherited', 'discarded']) delete manifest.topics[0][field]
     manifest.topics[0].partitions = manifest.topics[0].partitions.map(({ start, end }) => ({ start, end }))
     for (const group of manifest.groups) delete group.metadata
@@ -163,7 +163,7 @@ test('a file that lacks a part, or differs from its manifest, is refused, also i
     [first({ records: 4 }), /records: .* t: 4 ≠ 3/],
     [first({ bytes: 1 }), /bytes: .* t: 1 ≠ \d+/],
     [(manifest) => manifest.topics[0].partitions.pop(), /partitions: .* t: 1 ≠ 2/],
-    [(manifest) => Object.assign(manifest, { version: 9, news: true }), /version: made by a newer version/],
+    [(manifest) => Object.assign(manifest, { version: 10, news: true }), /version: made by a newer version/],
     ...[0, '3', null, 1.5].map((version) => [
       (manifest) => (manifest.version = version),
       /version: missing or invalid/,

@@ -23,14 +23,10 @@ const DIFFERENT = [
   'events.consumer.commit_offsets.payload.topics.0.partitions.0.partition: digits, here number',
 ]
 
-/** ACLs, codecs, and classes of errors. */
+/** Codecs, and classes of errors. */
 const MISSING = [
   'Kafka',
   'CompressionCodecs',
-  'AclResourceTypes',
-  'AclOperationTypes',
-  'AclPermissionTypes',
-  'ResourcePatternTypes',
   'KafkaJSPartialMessageError',
   'KafkaJSBrokerNotFound',
   'KafkaJSConnectionClosedError',

@@ -11,6 +11,38 @@ export const ConfigSource = Object.freeze({
   GROUP_CONFIG: 8,
 })
 export const ConfigResourceTypes = Object.freeze({ UNKNOWN: 0, TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, GROUP: 32 })
+export const AclResourceTypes = /* @__PURE__ */ Object.freeze({
+  UNKNOWN: 0,
+  ANY: 1,
+  TOPIC: 2,
+  GROUP: 3,
+  CLUSTER: 4,
+  TRANSACTIONAL_ID: 5,
+  DELEGATION_TOKEN: 6,
+})
+export const AclOperationTypes = /* @__PURE__ */ Object.freeze({
+  UNKNOWN: 0,
+  ANY: 1,
+  ALL: 2,
+  READ: 3,
+  WRITE: 4,
+  CREATE: 5,
+  DELETE: 6,
+  ALTER: 7,
+  DESCRIBE: 8,
+  CLUSTER_ACTION: 9,
+  DESCRIBE_CONFIGS: 10,
+  ALTER_CONFIGS: 11,
+  IDEMPOTENT_WRITE: 12,
+})
+export const AclPermissionTypes = /* @__PURE__ */ Object.freeze({ UNKNOWN: 0, ANY: 1, DENY: 2, ALLOW: 3 })
+export const ResourcePatternTypes = /* @__PURE__ */ Object.freeze({
+  UNKNOWN: 0,
+  ANY: 1,
+  MATCH: 2,
+  LITERAL: 3,
+  PREFIXED: 4,
+})
 
 /** The topic in which the queue server keeps its journal. Brokers take it for an ordinary one. */
 export const JOURNAL_TOPIC = '__queues'

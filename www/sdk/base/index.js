@@ -1,5 +1,6 @@
 // The basics that every folder uses: errors, option checks, constants and versions. They need neither a browser nor the
 // wasm.
+export { ACLS_MAX, ALL_ACLS, aclFilterOf, aclOf } from './acl-spec.js'
 export { PORT_MAX, addressOf, consecutivePorts, inUrl, placeAt } from './addresses.js'
 export {
   DEFAULT_KAFKA_SERIES,
@@ -13,11 +14,15 @@ export { asBytes, tagOf } from './bytes.js'
 export { because, coded, codedOf, isOfStorage } from './coded.js'
 export { NewerStateError, parseCommitMetadata } from './commit-metadata.js'
 export {
+  AclOperationTypes,
+  AclPermissionTypes,
+  AclResourceTypes,
   BROKERS_TOPICS,
   CompressionTypes,
   ConfigResourceTypes,
   ConfigSource,
   JOURNAL_TOPIC,
+  ResourcePatternTypes,
   SCHEMAS_TOPIC,
   UPSTREAM_HEADER,
   IF_MISSING,

@@ -8,7 +8,7 @@ import { coded } from './coded.js'
 export const PACKAGE_VERSION = '0.9.0'
 
 /** The version of a broker's IndexedDB database, as in src/hosts/web/indexed_db/migrations.rs. */
-export const DATABASE_VERSION = 10
+export const DATABASE_VERSION = 11
 
 /**
  * Names the release that has sent a version. Up to 0.8.0, they sent other numbers or none.

@@ -395,6 +395,11 @@ export class Cluster {
     return memoryBytes ?? Math.floor(defaultMemoryBytes(this.#catalog.brokers.length))
   }
 
+  /** @returns {import('../index.js').AclEntry[]} */
+  startAcls() {
+    return this.#options.acls
+  }
+
   /** Returns to the users of the start. */
   resetUsers() {
     return this.#listener.reset()

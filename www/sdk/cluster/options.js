@@ -13,6 +13,7 @@ import {
   whole,
 } from '../base/index.js'
 import { configTexts, settle } from './settings.js'
+import { startAcls } from './start-acls.js'
 import { startTopics } from './start-topics.js'
 
 /**
@@ -43,8 +44,8 @@ const config = {
  *   undefined>, storage: Rule<'indexeddb' | 'memory'>, config: Rule<Record<string, unknown>>, tabs: Rule<'shared' |
  *   'exclusive'>, wait: Rule<boolean>, takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl:
  *   Rule<string | URL | undefined>, hubUrl: Rule<string | URL | undefined>, dataDir: Rule<string | undefined>, topics:
- *   Rule<unknown>, memoryBytes: Rule<number | undefined>, clusterId: Rule<string | undefined>, kafkaVersion: typeof
- *   kafkaVersion, rabbitmqVersion: typeof rabbitmqVersion }}
+ *   Rule<unknown>, acls: Rule<unknown>, memoryBytes: Rule<number | undefined>, clusterId: Rule<string | undefined>,
+ *   kafkaVersion: typeof kafkaVersion, rabbitmqVersion: typeof rabbitmqVersion }}
  */
 const CLUSTER_RULES = {
   name: {
@@ -67,6 +68,7 @@ const CLUSTER_RULES = {
   hubUrl: url,
   dataDir: { check: (v) => v === undefined || (text.check(v) && !v.includes('\0')), want: 'the path of a folder' },
   topics: anything,
+  acls: anything,
   memoryBytes: whole(1 << 20, 3 * 2 ** 30),
   clusterId: {
     check: (v) => v === undefined || (typeof v === 'string' && /^[!-~]{1,64}$/.test(v)),
@@ -99,6 +101,7 @@ export function checkOptions(given, storage) {
     namesInFiles,
     temporary: given[TEMPORARY],
     topics,
+    acls: startAcls(options.acls ?? []),
     config: configTexts(options.config),
     defaults: checkDefaults(options.defaults),
   }

@@ -8,10 +8,12 @@ import {
   coded,
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
-import { Admin, Kafka, askUntil } from '../kafka/index.js'
-import { withoutMembers } from '../files/index.js'
+import { Admin, Kafka, askUntil, listAcls } from '../kafka/index.js'
+import { ACLS_CLIENT, aclsWithout, changeAcls, withoutMembers } from '../files/index.js'
 import { HOST_PREFIX, PORT } from './connections.js'
 import { removeQuotas } from './quotas.js'
+
+/** @import { AclEntry } from '../index.js' */
 
 const PAUSE_MS = 1
 /** The longest wait for an event, which a failover can lose, in ms. */
@@ -30,12 +32,9 @@ export class Reset {
   #holdClients
   #noteDeleted
   #admin
-
-  /**
-   * A client for each broker, which asks only this broker.
-   * @type {Map<number, Admin>}
-   */
-  #adminByBroker = new Map()
+  #adminOf
+  #aclsAdmin
+  #aclsAdminOf
 
   /**
    * @param {import('../kafka/kafka.js').ClusterEnd} end
@@ -51,30 +50,29 @@ export class Reset {
     this.#end = end
     this.#model = model
     this.#admin = new Kafka(end, { clientId: 'tabmq-reset' }).admin()
+    this.#adminOf = adminsByBroker(this.#admin)
+    this.#aclsAdmin = new Kafka(end, { clientId: ACLS_CLIENT }).admin()
+    this.#aclsAdminOf = adminsByBroker(this.#aclsAdmin)
   }
 
   get #runningIds() {
     return [...this.#model.brokers.values()].filter(({ state }) => state === 'running').map(({ id }) => id)
   }
 
-  /** @param {number} id */
-  #adminOf(id) {
-    const admin = this.#adminByBroker.get(id) ?? Admin.ofBroker(this.#admin, { host: HOST_PREFIX + id, port: PORT })
-    this.#adminByBroker.set(id, admin)
-    return admin
-  }
-
   /**
-   * Deletes all groups, the journal, and all topics but the internal ones. Resolves when no running broker has such a
-   * topic, and a queue server runs again. No client is served between the deletion and the end of `fill`.
+   * Deletes all groups, the journal, and all topics but the internal ones, and replaces the ACLs. Resolves when no
+   * running broker has such a topic, and a queue server runs again. No client is served between the deletion and the
+   * end of `fill`.
    * @template T
    * @param {import('../files/restore.js').ResetHooks<T>} refill
    */
-  async run({ check, fill, hasJournal }) {
+  async run({ check, fill, hasJournal, acls = [] }) {
     await check?.()
     const refill = async () => {
-      const topics = await this.#listTopics()
+      const [topics, earlierAcls] = await Promise.all([this.#listTopics(), this.#listAcls()])
       await this.#empty(topics)
+      // The old records are gone and no new one is there, so neither is ever under the other's ACLs.
+      await this.#replaceAcls(earlierAcls, acls)
       await this.#noteDeleted(topics.map(({ name, partitions }) => ({ name, partitions: partitions.length })))
       return fill()
     }
@@ -155,6 +153,20 @@ export class Reset {
     )
   }
 
+  /** The ACLs that each broker has: one that was paused does not know of the latest changes. */
+  #listAcls() {
+    return Promise.all(this.#runningIds.map((id) => listAcls(this.#aclsAdminOf(id))))
+  }
+
+  /**
+   * @param {AclEntry[][]} byBroker
+   * @param {AclEntry[]} wanted
+   */
+  async #replaceAcls(byBroker, wanted) {
+    const add = aclsWithout(byBroker.flatMap((acls) => aclsWithout(wanted, acls)))
+    await changeAcls(this.#aclsAdmin, { add, remove: aclsWithout(byBroker.flat(), wanted) })
+  }
+
   /** Deletes the dynamic configs. As in Kafka, those of a group stay when the group is deleted. */
   async #deleteConfigs() {
     const { BROKER, GROUP } = ConfigResourceTypes
@@ -200,6 +212,20 @@ export class Reset {
         throw new KafkaJSTimeout(coded('unanswered', `Broker {id} has not ${what} in time`, { id }))
     })
     await Promise.all(waits)
+  }
+}
+
+/**
+ * Returns a function that gives a client for each broker, which asks only this broker.
+ * @param {Admin} admin
+ */
+function adminsByBroker(admin) {
+  /** @type {Map<number, Admin>} */
+  const admins = new Map()
+  return (/** @type {number} */ id) => {
+    const own = admins.get(id) ?? Admin.ofBroker(admin, { host: HOST_PREFIX + id, port: PORT })
+    admins.set(id, own)
+    return own
   }
 }
 

@@ -1,5 +1,5 @@
 // Topics as Kafka's own files, and snapshots of a whole cluster.
-export { KEPT_FOREVER, OUTLASTED, SALVAGED, UnpackedSnapshot, WRITE } from './command-keys.js'
+export { KEPT_FOREVER, OUTLASTED, SALVAGED, UNENFORCED, UnpackedSnapshot, WRITE } from './command-keys.js'
 export { exportTopic } from './export.js'
 export { JobTokens, saveJobFiles } from './job-files.js'
 export { describeHoles } from './holes.js'
@@ -8,5 +8,6 @@ export { checkManifestSize, folderOf, manifestIn, parseManifest, written } from 
 export { restore } from './restore.js'
 export { HAS_MEMBERS, REPLACING_CLIENTS, withoutMembers } from './running-app.js'
 export { fromAllCoordinators, markersWritten, takeSnapshot, withoutTopicIds } from './snapshot.js'
+export { ACLS_CLIENT, aclsWithout, changeAcls, storedAcls } from './stored-acls.js'
 export { CURRENT, checkTopicFiles, importTopic, joined } from './topic-files.js'
 export { RESTORE_TOPIC, UnfinishedRestores } from './unfinished.js'

@@ -23,13 +23,15 @@
 // Version 8 also has "jobFiles": [{ "name": "uploads", "id": "photo-7", "token": "…", "bytes": 3000000 }], whose bytes are in
 // job-files/0 and so on (job-files.js).
 //
+// Version 9 also has "acls", a list as `admin.createAcls` takes it. Its journal may have RabbitMQ's topic permissions.
+//
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
-import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
+import { JOURNAL_TOPIC, TabmqSnapshotError, aclOf, messageOf } from '../base/index.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
-const VERSION = 8
+const VERSION = 9
 const MANIFEST = 'manifest.json'
 const MANIFEST_BYTES_MAX = 64e6
 const FOLDER = 'topics/'
@@ -47,14 +49,14 @@ const FIELDS = [
  *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
  * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
  *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[], outlasted?: string[],
- *   salvaged?: boolean, jobFiles?: JobFile[] }} Manifest
+ *   salvaged?: boolean, jobFiles?: JobFile[], acls?: import('../index.js').AclEntry[] }} Manifest
  * @typedef {{ name: string, id: string, token: string, bytes: number }} JobFile
  * @typedef {import('./topic-files.js').Files} Files
  */
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
-export function written({ positions, jobFiles = [], ...rest }) {
-  const fields = { format: FORMAT, version: VERSION, ...rest, positions, jobFiles }
+export function written({ positions, jobFiles = [], acls = [], ...rest }) {
+  const fields = { format: FORMAT, version: VERSION, ...rest, positions, jobFiles, acls }
   const bytes = new TextEncoder().encode(JSON.stringify(fields, null, 2))
   parseManifest(bytes)
   return { [MANIFEST]: bytes }
@@ -164,7 +166,12 @@ export function parseManifest(bytes) {
   const since = (/** @type {number} */ version, /** @type {string[]} */ ...names) =>
     found.version >= version ? names : []
   const optional = ['outlasted', 'salvaged'].filter((name) => found[name])
-  const newer = [...since(4, 'positions'), ...since(7, 'missing', ...optional), ...since(8, 'jobFiles')]
+  const newer = [
+    ...since(4, 'positions'),
+    ...since(7, 'missing', ...optional),
+    ...since(8, 'jobFiles'),
+    ...since(9, 'acls'),
+  ]
   const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups', ...newer])
   /** The number of partitions of each topic. @type {Map<string, number>} */
   const counts = new Map()
@@ -233,8 +240,10 @@ export function parseManifest(bytes) {
     if (!counts.has(JOURNAL_TOPIC)) throw failure('jobFiles', 'missing', JOURNAL_TOPIC)
     return one
   })
+  const acls = (found.version > 8 ? list(fields.acls, 'acls') : []).map((one, index) => acl(one, `acls[${index}]`))
   return {
     ...(jobFiles.length > 0 && { jobFiles }),
+    ...(acls.length > 0 && { acls }),
     ...(fields.salvaged && { salvaged: true }),
     ...(outlasted.length > 0 && { outlasted }),
     name: text(fields.name, 'name'),
@@ -279,4 +288,20 @@ function texts(value, place) {
 function whole(value, place, min = 0) {
   if (!Number.isSafeInteger(value) || value < min) throw failure(place, 'wrong')
   return value
+}
+
+/**
+ * @param {import('../index.js').AclEntry} value
+ * @param {string} place
+ */
+function acl(value, place) {
+  try {
+    aclOf(value)
+  } catch (error) {
+    throw failure(place, 'wrong', messageOf(error))
+  }
+  // Brokers refuse these too, but only when a reset has deleted the cluster's data.
+  const { resourceName, principal, host } = value
+  if (!resourceName || !host || !principal.includes(':')) throw failure(place, 'wrong')
+  return aclOf(value)
 }

@@ -18,7 +18,7 @@ import {
 import { sleep } from '../platform/index.js'
 import { entriesIn, unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
-import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
+import { FILES, KEPT_FOREVER, SALVAGED, UNENFORCED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
 import { configsToRestore, defaultRetention } from './inherited-configs.js'
@@ -27,6 +27,7 @@ import { checkManifestSize, compare, folderOf, read } from './manifest.js'
 import { following } from './own-signal.js'
 import { replaceableTopics } from './replaceable-topics.js'
 import { brokersLimit, checkRestorable, runningBrokers } from './restorable.js'
+import { RestoredAcls, warnOfUnenforced } from './restored-acls.js'
 import { withoutMembers } from './running-app.js'
 import { forWasm } from './segments.js'
 import { OPTIONS, snapshotAdmin, withAdmin } from './snapshot.js'
@@ -70,6 +71,7 @@ const POLL_MS = 1
  * @property {() => Promise<void>} [check]
  * @property {() => Promise<T>} fill
  * @property {boolean} [hasJournal]
+ * @property {import('../index.js').AclEntry[]} [acls] those that the cluster has when `fill` begins
  */
 /**
  * What a restore needs of the cluster into which it writes.
@@ -78,6 +80,7 @@ const POLL_MS = 1
  * @property {import('./running-app.js').HoldClients | undefined} holdClients only if the restore follows a reset
  * @property {<T>(refill: ResetHooks<T>) => Promise<T>} reset
  * @property {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
+ * @property {() => Promise<import('../index.js').AclEntry[]>} startAcls
  * @property {import('./unfinished.js').UnfinishedRestores} unfinished
  * @property {() => Promise<number | undefined>} memoryBytes the most that a broker can store, if the cluster is in
  *   memory
@@ -87,7 +90,7 @@ const POLL_MS = 1
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {Uint8Array & { [FILES]?: Topic['files'] }} file or an `UnpackedSnapshot`
  * @param {import('../index.js').RestoreOptions & { [KEPT_FOREVER]?: (topics: string[]) => void,
- *   [SALVAGED]?: () => void }} given
+ *   [SALVAGED]?: () => void, [UNENFORCED]?: (count: number) => void }} given
  * @param {Target} target
  */
 export async function restore(cluster, file, given, target) {
@@ -153,13 +156,17 @@ export async function restore(cluster, file, given, target) {
       if (topic === JOURNAL_TOPIC) jobsWithoutFiles = checkJobFiles(topics[index], jobFiles, !storedAs)
     }
 
+    const acls = new RestoredAcls(cluster, manifest.acls ?? [])
+    await acls.prepare(resets ? await target.startAcls() : undefined)
+
     const began = Date.now()
     /** @type {import('./room.js').PlacedLog[]} */
     let placed = []
-    const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest.groups, began), change)
+    const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest, began), change)
     const change = async (/** @type {() => Promise<void>} */ commit) => {
       const writer = new RestoreWriter(cluster, admin, followsReset, signal)
       try {
+        await writer.acls(acls)
         await writer.makeRoom(replaced)
         let done = count
         for (const wave of wavesOf(topics)) {
@@ -169,16 +176,20 @@ export async function restore(cluster, file, given, target) {
         }
         await writer.positions(manifest.positions, began)
         await writer.groups(manifest.groups)
+        const { unenforcedAcls, ...enforced } = await acls.summary(admin)
         const summary = await writer.finish()
         await commit()
 
         if (keptForever.length > 0) given[KEPT_FOREVER]?.(keptForever)
         if (manifest.salvaged) given[SALVAGED]?.()
+        if (unenforcedAcls) (given[UNENFORCED] ?? warnOfUnenforced)(unenforcedAcls)
         const { missing = [], outlasted } = manifest
         warnOfHoles('the snapshot', missing)
         warnOfOutlasted('the snapshot', outlasted ?? [])
         return {
           ...summary,
+          ...enforced,
+          ...(unenforcedAcls && { unenforcedAcls }),
           ...(missing.length > 0 && { missing }),
           ...(outlasted && { outlasted }),
           ...(jobsWithoutFiles > 0 && { jobsWithoutFiles }),
@@ -206,7 +217,7 @@ export async function restore(cluster, file, given, target) {
         signal?.throwIfAborted()
         isChecked = true
       }
-      return reset({ check, fill, hasJournal }).catch((error) => {
+      return reset({ check, fill, hasJournal, acls: manifest.acls }).catch((error) => {
         throw isChecked ? afterReset(error, signal) : error
       })
     }
@@ -233,10 +244,10 @@ function afterReset(cause, signal) {
 /**
  * @param {Admin} admin
  * @param {Topic[]} topics
- * @param {GroupEntry[]} groups
+ * @param {import('./manifest.js').Manifest} manifest
  * @param {number} began
  */
-async function planOf(admin, topics, groups, began) {
+async function planOf(admin, topics, { groups, acls }, began) {
   /** @type {import('./unfinished.js').RestoreLogEntry[]} */
   const steps = topics.map(({ topic, facts }) => ({
     topic,
@@ -249,7 +260,7 @@ async function planOf(admin, topics, groups, began) {
     const before = Object.fromEntries(names.map((name) => [name, current[name] ?? null]))
     steps.push({ group, isNew: !existing.has(group), configs: before })
   }
-  return steps
+  return acls ? [...steps, { hasAcls: /** @type {const} */ (true) }] : steps
 }
 
 /**
@@ -325,6 +336,8 @@ class RestoreWriter {
    */
   #changes = []
 
+  /** @type {RestoredAcls | undefined} */
+  #acls
   /** @type {Map<string, (partition: number, offset: number) => number>} */
   #newOffsets = new Map()
   /** @type {Renumbering[]} */
@@ -351,6 +364,15 @@ class RestoreWriter {
     const { own, unlisten } = following(signal)
     this.#unlisten = unlisten
     this.#signal = own.signal
+  }
+
+  /**
+   * Call it first, so that no record is there without its ACLs.
+   * @param {RestoredAcls} acls
+   */
+  async acls(acls) {
+    this.#acls = acls
+    await acls.write()
   }
 
   /**
@@ -562,6 +584,8 @@ class RestoreWriter {
           isReachable = !error.retriable
         })
     }
+    // Records that are left over keep their ACLs.
+    if (notUndone.size === 0) await this.#acls?.undo().catch(() => notUndone.add('the ACLs'))
     if (notUndone.size > 0)
       throw new TabmqSnapshotError('leftOver', { names: [...notUndone], detail: messageOf(reason) })
   }

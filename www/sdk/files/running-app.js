@@ -1,8 +1,9 @@
 // Keeps an app that stays connected out of the way while a reset or restore replaces its data.
 import { sleep } from '../platform/index.js'
+import { ACLS_CLIENT } from './stored-acls.js'
 
 /** The ids of the clients that replace data. Brokers serve only these while the clients are held. */
-export const REPLACING_CLIENTS = ['tabmq-reset', 'tabmq-topics', 'tabmq-snapshot', 'tabmq-files']
+export const REPLACING_CLIENTS = ['tabmq-reset', 'tabmq-topics', 'tabmq-snapshot', 'tabmq-files', ACLS_CLIENT]
 
 /** The time in which the members of a group must be gone, and the pause between two attempts, in ms. */
 const WAIT_MS = 10000

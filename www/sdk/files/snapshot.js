@@ -1,5 +1,5 @@
-// Saves a cluster in one file: topics with their configs and records, and how far groups have read. The queues' journal
-// is one of the topics, so a version of tabmq without queues restores it, too. restore.js reads the file.
+// Saves a cluster in one file: topics with their configs and records, how far groups have read, and ACLs. The queues'
+// journal is one of the topics, so a version of tabmq without queues restores it, too. restore.js reads the file.
 import {
   ConfigResourceTypes,
   JOURNAL_TOPIC,
@@ -26,6 +26,7 @@ import { JobTokens, saveJobFiles } from './job-files.js'
 import { written } from './manifest.js'
 import { Positions } from './positions.js'
 import { SavedPartition } from './saved-partition.js'
+import { storedAcls } from './stored-acls.js'
 import { CURRENT, joined } from './topic-files.js'
 import { RESTORE_TOPIC } from './unfinished.js'
 
@@ -201,6 +202,8 @@ function saveCluster(cluster, given, holdQueues) {
       positions: positions.within(saved),
       missing,
       jobFiles,
+      // They are read last, so that no saved record is newer than its ACLs.
+      acls: await storedAcls(cluster),
       ...(outlasted.length > 0 && { outlasted }),
     }
 

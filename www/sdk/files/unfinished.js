@@ -20,9 +20,10 @@ const POLL_MS = 1
 
 /**
  * A step of a restore. `newest`: no restored record of the topic has a later timestamp.
- * `configs`: the group's values before the restore.
+ * `configs`: the group's values before the restore. ACLs are not listed and not undone, because whoever may write to
+ * this topic could otherwise have any ACL removed.
  * @typedef {{ topic: string, newest: number } | { group: string, isNew: boolean, configs: Record<string, string | null>
- *   } | { done: true }} RestoreLogEntry
+ *   } | { hasAcls: true } | { done: true }} RestoreLogEntry
  */
 
 /** Records each restore of a cluster while it runs, and undoes one that was interrupted. */
@@ -219,6 +220,8 @@ export class UnfinishedRestores {
       await (names.includes(JOURNAL_TOPIC) ? this.#holdQueues('stop', remove) : remove())
       await undoGroups(admin, steps, new Set(names))
       await this.#deleteTopics(admin, [RESTORE_TOPIC])
+      if (steps.some((step) => 'hasAcls' in step))
+        console.warn(`tabmq: the cluster '${this.#cluster.name}' keeps the ACLs that an interrupted restore has added.`)
       return names
     } finally {
       await admin.disconnect().catch(() => {})

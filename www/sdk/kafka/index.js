@@ -10,6 +10,7 @@ export {
   authorizedOperations,
   growthRefusal,
   hasRows,
+  listAcls,
   ownConfigs,
   sparingOutbox,
   topicConfigs,

@@ -230,12 +230,18 @@ class Migration {
 
     // The groups move last, so that no consumer finds its offsets while their records are missing.
     if (groups) this.#steps.set('groups', groups)
-    if (target)
+    if (target) {
       this.#leaveOut(
         'security',
         '',
         "Kafka's users, ACLs, quotas and transactional ids don't move. Set them up on the target",
       )
+      const acls = await source.countAcls()
+      if (acls > 0)
+        this.#log.warn(
+          `The source has ${acls === 1 ? '1 ACL, which is' : `${acls} ACLs, which are`} not copied. Only the target's own ACLs protect the copied topics`,
+        )
+    }
     return target && topics.replicationFactor
   }
 

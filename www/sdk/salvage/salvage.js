@@ -37,8 +37,9 @@ import { readDatabases } from './databases.js'
  */
 /** @typedef {import('../index.js').SalvageOptions} Options */
 /**
- * @typedef {Pick<import('../files/manifest.js').Manifest, 'topics' | 'groups' | 'positions'> & { missing: { topic:
- *   string, partition: number, from: number, to?: number }[], warnings: import('../events.js').Coded[] }} SalvageResult
+ * @typedef {Pick<import('../files/manifest.js').Manifest, 'topics' | 'groups' | 'positions' | 'acls'> & {
+ *   missing: { topic: string, partition: number, from: number, to?: number }[],
+ *   warnings: import('../events.js').Coded[] }} SalvageResult
  */
 
 const OPTIONS = {

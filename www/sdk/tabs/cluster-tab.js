@@ -44,6 +44,7 @@ import {
   changeVoter,
   checkLink,
   checkOptions,
+  ensureStartAcls,
   ensureStartTopics,
   recreateStartTopics,
 } from '../cluster/index.js'
@@ -80,10 +81,13 @@ async function open(options, signal) {
     await asking(() => ownership.open(waitForTransitions(key)), signal)
     const cluster = new ClusterTab(options.name, feed, ownership, key, options)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
-    await ensureStartTopics(cluster, options.topics, signal).catch(async (error) => {
+    try {
+      await ensureStartAcls(cluster, options.acls, signal)
+      await ensureStartTopics(cluster, options.topics, signal)
+    } catch (error) {
       await ownership.cluster?.undoSettings()
       throw error
-    })
+    }
     cluster.closed.throwIfAborted()
     if (signal) closeOnAbort(cluster, signal)
     if (options.storage === 'indexeddb') persistQuietly()
@@ -144,16 +148,18 @@ export class ClusterTab {
   #storageKey
   #queueLink
   #startTopics
+  #ownAcls
   #unfinished
 
   /**
    * @param {string} name @param {Feed} feed @param {Ownership | WebSocketJoin} ownership
    * @param {string} [storageKey] @param {Partial<Options>} [options]
    */
-  constructor(name, feed, ownership, storageKey, { topics = [] } = {}) {
+  constructor(name, feed, ownership, storageKey, { topics = [], acls = [] } = {}) {
     const isStored = storageKey !== undefined
     this.#storageKey = storageKey
     this.#startTopics = topics
+    this.#ownAcls = acls
     this.#isStored = isStored
     this.#feed = feed
     this.#ownership = ownership
@@ -563,6 +569,7 @@ export class ClusterTab {
       holdClients: this.#wasReset ? this.#holdClients : undefined,
       reset: (refill) => this.#resetWith(refill),
       startTopics: this.#startTopics,
+      startAcls: () => this.#startAcls(),
       unfinished: this.#unfinished,
       memoryBytes: async () => {
         if (this.#isStored) return undefined
@@ -624,6 +631,13 @@ export class ClusterTab {
     return () => jobFiles?.delete(keys)
   }
 
+  /** With those of the owner, so that the reset of a page that has joined Node does not lift its rules. */
+  async #startAcls() {
+    /** @type {import('../index.js').AclEntry[]} */
+    const owners = this.role === 'joined' ? await this.#ownership.command('startAcls') : []
+    return [...this.#ownAcls, ...owners]
+  }
+
   async #empty() {
     const [, deleteJobFiles] = await Promise.all([this.#endFaults(), this.#listJobFiles()])
 
@@ -639,7 +653,7 @@ export class ClusterTab {
     this.#reset ??= new Reset(this.#clientEnd, this.model, this.#holdQueues, this.#holdClients, (topics) =>
       this.#tellOwner('noteDeletedTopics', topics),
     )
-    const [, deleteJobFiles] = await Promise.all([this.#endFaults(), this.#listJobFiles()])
+    const [, deleteJobFiles, acls] = await Promise.all([this.#endFaults(), this.#listJobFiles(), this.#startAcls()])
     const fill = async () => {
       this.#wasReset = true
       this.#queueLink.aheadMs = 0
@@ -648,7 +662,7 @@ export class ClusterTab {
       await recreateStartTopics(this, this.#startTopics)
       return refill.fill()
     }
-    return this.#reset.run({ ...refill, fill })
+    return this.#reset.run({ ...refill, fill, acls: acls.concat(refill.acls ?? []) })
   }
 
   /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */

@@ -25,6 +25,7 @@ export const COMMANDS = Object.freeze({
   destroy: 60000,
   folderUsage: 10000,
   memoryBytes: 10000,
+  startAcls: 10000,
   resetUsers: 35000,
   endFaults: 10000,
   noteDeletedTopics: 10000,

@@ -103,6 +103,7 @@ export class OwnedCluster {
       attach: (url) => cluster.attach(url),
       detach: () => cluster.detach(),
       destroy,
+      startAcls: () => cluster.startAcls(),
       resetUsers: () => cluster.resetUsers(),
       endFaults: () => cluster.endFaults(),
       noteDeletedTopics: (topics) => cluster.noteDeletedTopics(topics),

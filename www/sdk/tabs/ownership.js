@@ -824,7 +824,7 @@ export class Ownership {
    * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' | 'pause' |
    *   'resume' | 'detach' | 'holdQueues' | 'progress' | 'faults' | 'resetUsers' | 'acceptLoss' | 'hideQueueTopics' |
-   *   'holdClients' | 'memoryBytes' | 'endFaults' | 'noteDeletedTopics' | 'empty' | 'nextTurn'} name
+   *   'holdClients' | 'memoryBytes' | 'endFaults' | 'noteDeletedTopics' | 'empty' | 'nextTurn' | 'startAcls'} name
    * @param {...any} args
    */
   command(name, ...args) {

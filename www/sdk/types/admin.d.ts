@@ -131,6 +131,42 @@ export interface QuorumReplica {
   lastFetchTimestamp: number
   lastCaughtUpTimestamp: number
 }
+/** What an ACL applies to. */
+export interface AclResource {
+  /** One of `AclResourceTypes`. */
+  resourceType: number
+  /** A name, a prefix, or `*` for all. The cluster's name is `kafka-cluster`. */
+  resourceName: string
+  /** `ResourcePatternTypes.LITERAL` or `PREFIXED`. */
+  resourcePatternType: number
+}
+/** Whom an ACL allows or denies an operation. */
+export interface Acl {
+  /** `User:NAME`, or `User:*` for all. */
+  principal: string
+  /** An IP address, a CIDR range, or `*` for all. */
+  host: string
+  /** One of `AclOperationTypes`. */
+  operation: number
+  /** `AclPermissionTypes.ALLOW` or `DENY`. */
+  permissionType: number
+}
+export type AclEntry = Acl & AclResource
+export type DescribeAclResource = AclResource & { acls: Acl[] }
+/**
+ * `ANY`, and a text that is left out, match everything. `ResourcePatternTypes.MATCH` also finds the prefixes and the
+ * `*` that apply to `resourceName`.
+ */
+export interface AclFilter {
+  resourceType: number
+  resourceName?: string
+  resourcePatternType: number
+  principal?: string
+  host?: string
+  operation: number
+  permissionType: number
+}
+export type MatchingAcl = AclEntry & { errorCode: number; errorMessage: string | null }
 export interface Admin extends AsyncDisposable {
   readonly events: AdminEvents
   on: ListenTo<AdminEventPayloads>
@@ -339,6 +375,16 @@ export interface Admin extends AsyncDisposable {
    * call fails. Not in kafkajs.
    */
   forceTerminateTransaction(transactionalId: string): Promise<void>
+  /**
+   * Creates the ACLs that don't exist yet. If a broker refuses one, the call rejects, and others may have been created.
+   * Like the next two calls, it rejects with SECURITY_DISABLED if the brokers have no `authorizer.class.name`.
+   */
+  createAcls(options: { acl: AclEntry[] }): Promise<boolean>
+  describeAcls(filter: AclFilter): Promise<{ resources: DescribeAclResource[] }>
+  /** Resolves with what each filter has deleted. After a lost response, that may lack ACLs which it has deleted. */
+  deleteAcls(options: {
+    filters: AclFilter[]
+  }): Promise<{ filterResponses: { errorCode: number; errorMessage: string | null; matchingAcls: MatchingAcl[] }[] }>
 }
 
 /** Where a config's value comes from: the numbers of `configSource`. */
@@ -353,3 +399,29 @@ export const ConfigSource: {
   GROUP_CONFIG: 8
 }
 export const ConfigResourceTypes: { UNKNOWN: 0; TOPIC: 2; BROKER: 4; BROKER_LOGGER: 8; GROUP: 32 }
+export const AclResourceTypes: {
+  UNKNOWN: 0
+  ANY: 1
+  TOPIC: 2
+  GROUP: 3
+  CLUSTER: 4
+  TRANSACTIONAL_ID: 5
+  DELEGATION_TOKEN: 6
+}
+export const AclOperationTypes: {
+  UNKNOWN: 0
+  ANY: 1
+  ALL: 2
+  READ: 3
+  WRITE: 4
+  CREATE: 5
+  DELETE: 6
+  ALTER: 7
+  DESCRIBE: 8
+  CLUSTER_ACTION: 9
+  DESCRIBE_CONFIGS: 10
+  ALTER_CONFIGS: 11
+  IDEMPOTENT_WRITE: 12
+}
+export const AclPermissionTypes: { UNKNOWN: 0; ANY: 1; DENY: 2; ALLOW: 3 }
+export const ResourcePatternTypes: { UNKNOWN: 0; ANY: 1; MATCH: 2; LITERAL: 3; PREFIXED: 4 }

@@ -1,6 +1,6 @@
 // A cluster, and the functions that open one.
 import type { ClusterEvent, Coded, Loss } from '../events.js'
-import type { TopicSpec } from './admin.js'
+import type { AclEntry, TopicSpec } from './admin.js'
 import type { FetchBatchesOptions, FetchedBatches } from './batches.js'
 import type { AdvanceOptions, Fault, InjectedFault, LinkFaults } from './faults.js'
 import type {
@@ -74,6 +74,11 @@ export interface ClusterOptions {
    * replicas, or others than `replicaAssignment` names.
    */
   topics?: (string | TopicSpec)[]
+  /**
+   * ACLs that are there from the start, and again after `reset`, as for `admin.createAcls`. They need the config
+   * `authorizer.class.name`, and apply to clients that connect over TCP. A stored cluster also keeps those that it has.
+   */
+  acls?: AclEntry[]
   /**
    * The cluster's id, 1 to 64 ASCII characters without spaces; by default a random one. A stored cluster with another
    * id is refused.

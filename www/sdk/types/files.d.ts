@@ -60,6 +60,10 @@ export interface RestoreSummary {
   groups: number
   /** Topics whose records have new offsets, because the old ones had gaps. The groups' offsets fit the new ones. */
   renumbered: string[]
+  /** Only if the snapshot has ACLs and the cluster enforces them: their number. */
+  acls?: number
+  /** Their number if the cluster has no `authorizer.class.name`. It stores them, but every client has all rights. */
+  unenforcedAcls?: number
   /** Only if the saved cluster had lost records to damage: their old offsets. `to` is exclusive, or null if unknown. */
   missing?: { topic: string; partition: number; from: number; to: number | null }[]
   /**

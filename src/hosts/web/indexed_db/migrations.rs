@@ -27,7 +27,9 @@ pub(crate) const STORES: [&str; 4] = [META, SEGMENTS, CHUNKS, JOURNAL];
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 
 /// The step with index n migrates from version n to n + 1.
-const STEPS: [Step; 10] = [to_1, to_2, to_3, to_4, to_5, to_6, to_7, to_8, to_9, to_10];
+const STEPS: [Step; 11] = [
+    to_1, to_2, to_3, to_4, to_5, to_6, to_7, to_8, to_9, to_10, to_11,
+];
 
 /// The current version.
 pub(crate) const VERSION: u32 = STEPS.len() as u32;
@@ -103,5 +105,10 @@ fn to_9(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
 /// From here on a topic may have a compaction limit. Older code would ignore it, and compact the
 /// records that an outbox has yet to deliver.
 fn to_10(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
+    Ok(())
+}
+
+/// From here on the metadata log and its snapshots may have records of ACLs.
+fn to_11(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }

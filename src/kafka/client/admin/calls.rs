@@ -59,6 +59,20 @@ pub struct HangingTransaction {
     pub coordinator_epoch: i32,
 }
 
+/// An ACL or a filter of ACLs, with Kafka's numbers. In a filter, `None` matches every text.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[allow(missing_docs)]
+pub struct Acl {
+    pub resource_type: i8,
+    pub resource_name: Option<String>,
+    pub resource_pattern_type: i8,
+    pub principal: Option<String>,
+    pub host: Option<String>,
+    pub operation: i8,
+    pub permission_type: i8,
+}
+
 /// A call to an admin client.
 #[derive(Debug, Clone)]
 pub enum AdminCall {
@@ -232,6 +246,12 @@ pub enum AdminCall {
         /// The voter's directory id.
         directory: Uuid,
     },
+    /// Create ACLs. They must fit into one request.
+    CreateAcls(Vec<Acl>),
+    /// List the ACLs that match a filter.
+    DescribeAcls(Acl),
+    /// Delete the ACLs that match these filters.
+    DeleteAcls(Vec<Acl>),
     /// Close the connections.
     Close,
 }
@@ -277,6 +297,8 @@ pub enum AdminReply {
     Transaction(TransactionDescription),
     /// The producers of each partition.
     Producers(Vec<PartitionProducers>),
+    /// The ACLs that each filter has matched.
+    Acls(Vec<Vec<Acl>>),
 }
 
 /// One topic.

@@ -76,6 +76,8 @@ pub(super) fn in_doubt(call: &AdminCall, mut error: ClientError) -> ClientError 
             | AdminCall::DeleteRecords { .. }
             | AdminCall::AlterConfigs { .. }
             | AdminCall::CommitOffsets { .. }
+            | AdminCall::CreateAcls(_)
+            | AdminCall::DeleteAcls(_)
     );
     if is_change && error.kind == FailureKind::Connection {
         error.message.push_str(" The call may have taken effect.");

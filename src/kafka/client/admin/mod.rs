@@ -1,5 +1,6 @@
 //! The admin client. A call that fails with a retriable error is repeated until its deadline.
 
+mod acls;
 mod calls;
 mod fallback;
 mod lost_responses;
@@ -110,7 +111,7 @@ enum Step {
     Ask,
 }
 
-/// An admin client, which manages a cluster's topics, configs, groups and transactions.
+/// An admin client, which manages a cluster's topics, configs, groups, transactions and ACLs.
 #[derive(Clone)]
 pub struct Admin {
     now: Instant,

@@ -13,6 +13,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes, messages};
 
 use super::super::net::Net;
 use super::super::{ClientError, FailureKind, NetError, Resource};
+use super::acls;
 use super::calls::{
     AdminCall, AdminReply, BrokerDescription, CommittedPartition, CommittedTopic,
     ConfigDescription, ConfigSynonym, ConfigValue, Election, GroupDescription, ListedTransaction,
@@ -22,7 +23,11 @@ use super::calls::{
 };
 
 /// Fails if `code` is an error, with the response's message and the topic.
-fn check(code: i16, message: Option<&StrBytes>, topic: Option<&str>) -> Result<(), ClientError> {
+pub(super) fn check(
+    code: i16,
+    message: Option<&StrBytes>,
+    topic: Option<&str>,
+) -> Result<(), ClientError> {
     match ErrorCode::try_from_code(code) {
         None => Ok(()),
         Some(error) => {
@@ -424,6 +429,11 @@ pub(super) fn conclude(
                     }
                 }
             }
+            Response::CreateAcls(body) => acls::check_created(call, body)?,
+            Response::DescribeAcls(body) => {
+                return Ok(AdminReply::Acls(vec![acls::described(body)?]));
+            }
+            Response::DeleteAcls(body) => return acls::deleted(body).map(AdminReply::Acls),
             Response::InitProducerId(body) => check(body.error_code, None, None)?,
             Response::DeleteGroups(body) => {
                 for result in &body.results {

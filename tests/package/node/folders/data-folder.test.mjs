@@ -213,7 +213,7 @@ test('a folder has one cluster at a time, and the lock of a killed process is ta
 test('a foreign, newer or damaged folder is refused untouched', async (t) => {
   for (const [name, text, message] of /** @type {const} */ ([
     ['notes.txt', 'mine', /neither empty nor a cluster's: it has notes\.txt/],
-    ['tabmq.json', '{"format":"tabmq","version":6}', /has version 6, not 5, and needs a newer version of tabmq/],
+    ['tabmq.json', '{"format":"tabmq","version":7}', /has version 7, not 6, and needs a newer version of tabmq/],
     ['tabmq.json', '{"format":"tab', /damaged: .*JSON/],
   ])) {
     const dataDir = scratch(t)

@@ -259,6 +259,8 @@ export default {
   'error.scriptNotLoaded': 'its script could not be loaded',
   'error.otherScript': '{script} has another version of tabmq than the page. Reload the page.',
   'error.newer': 'The cluster was written by a newer version of tabmq, and stays as it is: {cause}',
+  'error.upgradeBlocked':
+    "Cluster '{name}' needs an upgrade, but a tab with an earlier version of tabmq has it open and does not respond. Switch to that tab or close it, and try again.",
   'error.metadataGone': "Cluster '{name}' has lost the databases with its metadata. Its other data stays as it is.",
   'error.listDamaged': "The list of the brokers of cluster '{name}' is damaged. Its data stays as it is.",
   'error.salvageOpen': "Cluster '{name}' is open. Export it in its menu, or close it in all tabs.",
@@ -267,6 +269,8 @@ export default {
   'error.storedUnreadable': "{name} can't be read: {cause}",
   'error.topicUnnamed': 'The name of a topic is lost. Its records are in {topic}.',
   'error.queueUnnamed': 'The definition of a queue is lost. Its messages are in {queue}.',
+  'error.aclsUncertain':
+    'Part of the metadata is lost, so ACLs may be missing, and deleted ones may be back. Check them before you let clients in.',
   'error.recordsUnindexed': 'Some records were found in a damaged or unfinished write. Later records may be lost.',
   'error.brokerUnsound':
     'The storage of broker {id} is damaged or missing. More records than those listed may be lost, and deleted ones may be back.',

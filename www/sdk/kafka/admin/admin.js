@@ -11,6 +11,8 @@ import {
   OFFSET_RESULT_FIELDS,
   TabmqOptionError,
   abortSignal,
+  aclFilterOf,
+  aclOf,
   anything,
   brokerOf,
   by,
@@ -36,6 +38,7 @@ import {
 } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 import { ClientEvents, Lease, allBecause, blameStorage, eventNames } from '../common/index.js'
+import { aclRequests, byResource } from './acls.js'
 import { ensureTopics } from './ensure-topics.js'
 import { groupOf } from './group-description.js'
 import { checkGrowths } from './topic-roles.js'
@@ -68,6 +71,8 @@ const EVENTS = eventNames('admin', /** @type {const} */ (['CONNECT', 'DISCONNECT
  * @property {Omit<import('../../index.js').TransactionDescription, 'topics'> & { topics: [string, number[]][] }}
  *   describeTransaction
  * @property {{ partition: number, activeProducers: import('../../index.js').ProducerState[] }[]} describeProducers
+ * @property {import('../../index.js').AclEntry[][]} describeAcls
+ * @property {import('../../index.js').AclEntry[][]} deleteAcls
  */
 
 export class Admin {
@@ -729,6 +734,30 @@ export class Admin {
     refuseOptions(options)
     const { transactionalId: id } = check({ transactionalId }, { transactionalId: text })
     await this.#call('forceTerminateTransaction', { id })
+  }
+
+  /** @type {Api['createAcls']} */
+  async createAcls(given) {
+    const { acl: entries } = this.#optionsOf('createAcls', given, ['acl'])
+    for (const acl of aclRequests(entries, 'acl', aclOf)) await this.#call('createAcls', { acl })
+    return true
+  }
+
+  /** @type {Api['describeAcls']} */
+  async describeAcls(given) {
+    const [found] = await this.#call('describeAcls', { filter: aclFilterOf(given) })
+    return { resources: byResource(found) }
+  }
+
+  /** @type {Api['deleteAcls']} */
+  async deleteAcls(given) {
+    const { filters: all } = this.#optionsOf('deleteAcls', given, ['filters'])
+    const success = { errorCode: 0, errorMessage: null }
+    const filterResponses = []
+    for (const filters of aclRequests(all, 'filters', aclFilterOf))
+      for (const matches of await this.#call('deleteAcls', { filters }))
+        filterResponses.push({ ...success, matchingAcls: matches.map((acl) => ({ ...success, ...acl })) })
+    return { filterResponses }
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {

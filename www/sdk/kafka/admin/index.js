@@ -1,4 +1,5 @@
 // The admin, and what other folders do with one.
+export { listAcls } from './acls.js'
 export { Admin, authorizedOperations } from './admin.js'
 export { askAllUntil, askUntil } from './all-brokers.js'
 export { groupOf } from './group-description.js'

@@ -2,16 +2,18 @@
 import { QUEUE_LINK, TabmqOptionError, asBytes, tagOf } from '../../base/index.js'
 import { openPath } from '../../platform/index.js'
 import { Kafka, topicIdOf } from '../../kafka/index.js'
+import { countAcls } from './acls.js'
 import { openFolderSource } from './folder.js'
 import { openSnapshotSource } from './snapshot.js'
 
 /**
  * A source with what only migrate.js and the queue steps need.
  * @typedef {import('../step.js').Source & { failed: AbortSignal, check: () => Promise<void>, queues?:
- *   Pick<import('../../amqp.js').Queues<string>, 'api' | 'state'>, isOnlyHere: boolean }} OpenSource `queues`: the open
- *   queue server of a live cluster. `isOnlyHere`: no other process or tab can have opened its queues. `failed` is
- *   aborted, with the error, when the source can't be read any more. `check` rejects with that error, or if the source
- *   has changed. `warnings` can grow until the source is closed.
+ *   Pick<import('../../amqp.js').Queues<string>, 'api' | 'state'>, isOnlyHere: boolean,
+ *   countAcls: () => Promise<number> }} OpenSource `queues`: the open queue server of a live cluster. `isOnlyHere`: no
+ *   other process or tab can have opened its queues. `failed` is aborted, with the error, when the source can't be read
+ *   any more. `check` rejects with that error, or if the source has changed. `warnings` can grow until the source is
+ *   closed.
  */
 
 /**
@@ -66,6 +68,7 @@ export async function openSource(from, { signal, allowLoss = false, onProgress }
       kafka,
       id: clusterId,
       topicId: (topic) => ask((admin) => topicIdOf(admin, topic)),
+      countAcls: () => countAcls(/** @type {Parameters<typeof countAcls>[0]} */ (stored?.cluster ?? from), signal),
       isLive: !stored,
       queues: /** @type {import('../../tabs/cluster-tab.js').ClusterTab} */ (from)[QUEUE_LINK]?.queues,
       isOnlyHere: Boolean(openPath) && !(from instanceof Kafka),

@@ -13,7 +13,7 @@ import { StallDetector } from './stalls.js'
 import { nextOf, replaceFile, syncFolder, syncFoundFolder, syncParents } from './sync.js'
 
 /** The folder's version, which covers every format in it. */
-export const VERSION = 5
+export const VERSION = 6
 /** The file of cli/file-users.js. The number in its name is its format's version. */
 export const USERS_FILE = 'file-users-1.txt'
 /** The file of cli/load.js, whose name has a version too. */

@@ -11,6 +11,7 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
+use super::acls;
 use super::calls::AdminCall;
 
 /// How long a broker may take for a request that has a timeout.
@@ -152,6 +153,9 @@ pub(super) fn request(call: &AdminCall, partitions: Option<&[i32]>) -> Request {
             port,
         } => cluster::add_voter(*id, *directory, host, *port),
         AdminCall::RemoveRaftVoter { id, directory } => cluster::remove_voter(*id, *directory),
+        AdminCall::CreateAcls(new) => acls::create(new),
+        AdminCall::DescribeAcls(filter) => acls::filter(filter).into(),
+        AdminCall::DeleteAcls(filters) => acls::delete(filters),
         AdminCall::Close => unreachable!("closing asks nobody"),
     }
 }

@@ -1,0 +1,199 @@
+// A cluster's ACLs through its start, resets, restarts, snapshots and migrations.
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
+import { connectKafka, joinCluster, logLevel, migrate, salvage } from '../../../dist/sdk/node.js'
+import { AUTHORIZER, acl, aclsOf } from '../../support/acls.mjs'
+import { scratch } from '../../support/folders.mjs'
+import { defer, freePorts, open, sendTo, tabmq, until } from '../../support/node.mjs'
+
+const START = 'ALLOW ann READ TOPIC orders'
+const LATER = 'DENY ANONYMOUS ALL TOPIC pay'
+const OPEN_BY_DEFAULT = { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': true }
+
+const start = (t, options = {}) => open(t, { brokers: 1, config: AUTHORIZER, ...options })
+const adminOf = (cluster) => cluster.kafka().admin()
+const add = (cluster, ...texts) => adminOf(cluster).createAcls({ acl: texts.map(acl) })
+
+/** A client over TCP, without a login. */
+async function anonymous(t, cluster, clientId = 'app') {
+  const kafka = await connectKafka({ brokers: await cluster.listen(), clientId, logLevel: logLevel.NOTHING })
+  defer(t, () => kafka.close())
+  return kafka
+}
+
+/** A snapshot with the topic `pay`, which `LATER` protects. */
+async function protectedSnapshot(t) {
+  const source = await start(t, { topics: ['pay'], acls: [acl(LATER)] })
+  await sendTo(source.kafka().producer(), 'pay', 'salary')
+  return source.snapshot()
+}
+
+test('the option acls is refused without an authorizer, or with a wrong entry', async (t) => {
+  const refuses = (options, message) => assert.rejects(start(t, options), { name: 'TabmqOptionError', message })
+  await refuses({ config: {}, acls: [acl(START)] }, /^acls: .*without an authorizer.*authorizer\.class\.name/)
+  await refuses({ acls: START }, /^acls: must be a list/)
+  await refuses({ acls: [acl(START), { ...acl(START), host: 1 }] }, /^acls: entry 1: host: must be a text/)
+  await refuses({ acls: [{ ...acl(START), principal: 'ann' }] }, /^acls: .*'ann' on 'orders'/)
+})
+
+test('a reset returns to the ACLs of the start, also from a joined page, unless it keeps the definitions', async (t) => {
+  const cluster = await start(t, { brokers: 3, acls: [acl(START)] })
+  assert.deepEqual(await aclsOf(cluster), [START])
+  const page = await joinCluster(await cluster.ui())
+  defer(t, () => page.close())
+
+  for (const caller of [cluster, page]) {
+    await adminOf(cluster).deleteAcls({ filters: [acl(START)] })
+    await add(cluster, LATER)
+    await caller.reset({ keepDefinitions: true })
+    assert.deepEqual(await aclsOf(cluster), [LATER])
+    await caller.reset()
+    assert.deepEqual(await aclsOf(cluster), [START])
+  }
+})
+
+test('a data folder keeps its ACLs, and salvage saves them', async (t) => {
+  const dataDir = scratch(t)
+  const first = await start(t, { dataDir, acls: [acl(START)] })
+  await add(first, LATER, 'ALLOW bob ALL TOPIC pay')
+  await adminOf(first).deleteAcls({ filters: [acl('ALLOW bob ALL TOPIC pay')] })
+  await first.close()
+
+  const { file, complete } = await salvage({ dataDir })
+  assert.ok(complete)
+  const restored = await start(t)
+  await restored.restore(file)
+  assert.deepEqual(await aclsOf(restored), [START, LATER])
+  assert.deepEqual(await aclsOf(await start(t, { dataDir, config: {} })), [START, LATER])
+})
+
+test("a restore adds the snapshot's ACLs before its records, and takes them back if it fails", async (t) => {
+  const file = await protectedSnapshot(t)
+  const cluster = await start(t, { acls: [acl(START)] })
+  const OWN = 'ALLOW bob READ GROUP g'
+  await add(cluster, OWN)
+
+  for (const [reset, kept] of /** @type {const} */ ([
+    [false, [START, OWN]],
+    [true, [START]],
+  ])) {
+    const aborting = new AbortController()
+    const onProgress = ({ phase }) => phase === 'writing' && aborting.abort()
+    await assert.rejects(cluster.restore(file, { reset, onProgress, signal: aborting.signal }), { name: 'AbortError' })
+    assert.deepEqual(await aclsOf(cluster), kept)
+    assert.equal((await cluster.restore(file, { reset })).acls, 1)
+    assert.deepEqual(await aclsOf(cluster), [...kept, LATER])
+  }
+})
+
+test('a topic that is closed before and after is never open during a reset or a restore', async (t) => {
+  const file = await protectedSnapshot(t)
+  // Each of these ACLs closes the topic to everybody else.
+  const BOBS = 'ALLOW bob READ TOPIC pay'
+  const cluster = await start(t, { config: OPEN_BY_DEFAULT, topics: ['pay'], acls: [acl('ALLOW ann READ TOPIC pay')] })
+  // Brokers let other clients wait during a reset, which would hide a gap.
+  const admin = (await anonymous(t, cluster, 'tabmq-reset')).admin()
+  const answers = new Set()
+  let isRunning = true
+  const asking = (async () => {
+    while (isRunning) answers.add(await admin.describeTopics({ topics: ['pay'] }).then(String, ({ type }) => type))
+  })()
+
+  for (let round = 0; round < 6; round++) {
+    await add(cluster, BOBS)
+    await adminOf(cluster).deleteAcls({ filters: [acl('ALLOW ann READ TOPIC pay')] })
+    await (round % 2 ? cluster.reset() : cluster.restore(file, { reset: true }))
+  }
+  isRunning = false
+  await asking
+  assert.deepEqual([...answers], ['TOPIC_AUTHORIZATION_FAILED'])
+})
+
+test('a cluster without an authorizer keeps restored ACLs, and says that they protect nothing', async (t) => {
+  const file = await protectedSnapshot(t)
+  const warn = t.mock.method(console, 'warn', () => {})
+  const dataDir = scratch(t)
+  const unguarded = await start(t, { dataDir, config: {} })
+  const summary = await unguarded.restore(file)
+  assert.deepEqual([summary.acls, summary.unenforcedAcls], [undefined, 1])
+  assert.match(String(warn.mock.calls[0].arguments), /stored but not enforced.*authorizer\.class\.name/)
+  await assert.rejects(aclsOf(unguarded), { type: 'SECURITY_DISABLED' })
+
+  const savedAcls = async (cluster) => JSON.parse(strFromU8(unzipSync(await cluster.snapshot())['manifest.json'])).acls
+  assert.deepEqual(await savedAcls(unguarded), [acl(LATER)])
+  await unguarded.reset()
+  assert.deepEqual(await savedAcls(unguarded), [])
+
+  await unguarded.restore(file)
+  await unguarded.close()
+  const guarded = await start(t, { dataDir, config: OPEN_BY_DEFAULT })
+  await assert.rejects((await anonymous(t, guarded)).exportTopic('pay'), { type: 'TOPIC_AUTHORIZATION_FAILED' })
+})
+
+test('a snapshot with a wrong ACL is refused before the reset', async (t) => {
+  const files = unzipSync(await protectedSnapshot(t))
+  const cluster = await start(t, { topics: ['mine'] })
+  await add(cluster, START)
+  for (const wrong of [{ operation: 1 }, { principal: 'ann' }, { host: '' }]) {
+    const manifest = { ...JSON.parse(strFromU8(files['manifest.json'])), acls: [{ ...acl(LATER), ...wrong }] }
+    const file = zipSync({ ...files, 'manifest.json': strToU8(JSON.stringify(manifest)) })
+    await assert.rejects(cluster.restore(file, { reset: true }), { why: 'wrong', place: 'acls[0]' })
+  }
+  assert.deepEqual(await aclsOf(cluster), [START])
+})
+
+test('migrate copies no ACL, and says how many its source has', async (t) => {
+  const dataDir = scratch(t)
+  const config = { ...AUTHORIZER, 'super.users': 'User:ANONYMOUS' }
+  const source = await start(t, { dataDir, config, topics: ['pay'], acls: [START, LATER].map(acl) })
+  const to = await start(t)
+  const warn = t.mock.method(console, 'warn', () => {})
+  const warns = async (from, dryRun = true) => {
+    const { warnings, leftOut } = await migrate({ from, to, dryRun, queues: false })
+    assert.match(warnings.join(), /The source has 2 ACLs, which are not copied/)
+    assert.match(leftOut.find(({ kind }) => kind === 'security').text, /ACLs.* don't move/)
+  }
+
+  for (const from of [source, await anonymous(t, source), await source.snapshot()]) await warns(from)
+  await source.close()
+  await warns(dataDir, false)
+  assert.deepEqual([await aclsOf(to), warn.mock.callCount()], [[], 0])
+})
+
+test("--load brings a snapshot's ACLs, and the control port saves and resets them", async (t) => {
+  const path = join(scratch(t), 'backup.zip')
+  writeFileSync(path, await protectedSnapshot(t))
+  const configs = Object.entries({ ...AUTHORIZER, 'super.users': 'User:root' }).flatMap((one) => [
+    '--config',
+    one.join('='),
+  ])
+  const port = await freePorts(2)
+  const ports = ['--port', String(port), '--control-port', String(port + 1)]
+  const { printed } = tabmq(t, ...ports, '--user', 'root:pw', '--load', path, ...configs)
+  const control = `http://127.0.0.1:${port + 1}`
+  await until('the command is ready', () => printed.out.includes(`:${port + 1}`))
+  const brokers = [`127.0.0.1:${port}`]
+  const root = await connectKafka({ brokers, sasl: { mechanism: 'plain', username: 'root', password: 'pw' } })
+  defer(t, () => root.close())
+  const cluster = { kafka: () => root }
+  const call = async (method, route, body) => {
+    const response = await fetch(control + route, {
+      method,
+      body,
+      headers: { authorization: `Basic ${btoa('root:pw')}` },
+    })
+    assert.equal(response.status, 200)
+    return response.arrayBuffer()
+  }
+  assert.deepEqual(await aclsOf(cluster), [LATER])
+
+  await add(cluster, START)
+  const saved = await call('GET', '/snapshot')
+  await call('POST', '/reset')
+  assert.deepEqual(await aclsOf(cluster), [LATER])
+  await call('POST', '/restore?reset=true', saved)
+  assert.deepEqual(await aclsOf(cluster), [START, LATER])
+})
