@@ -71,6 +71,7 @@ for (const commit of OLDER)
 
 const LAST = RELEASES[RELEASES.length - 1]
 const REFUSED = /open in another tab, and that tab has another version of tabmq.*: reload .* \(takeOver: true\)/
+const BLOCKED = /^(?![^]*salvage)[^]*needs an upgrade, .* Switch to that tab or close it, and try again/
 
 const album = (page, name, ...args) => inTab(page, 'uploads', name, ...args)
 const closes = (page) => until('the tab has closed the cluster', async () => (await album(page, 'role')) === 'closed')
@@ -124,10 +125,17 @@ for (const [title, isFrozen] of [
     await assert.rejects(album(tab, 'open'), REFUSED)
     await album(earlier[1], 'add', 3)
 
-    const resumes = isFrozen ? await Promise.all(earlier.map(freeze)) : []
+    if (isFrozen) {
+      // The browser can't upgrade a database that a frozen tab has open, so this build has to wait for that tab.
+      const resumes = await Promise.all(earlier.map(freeze))
+      const versions = () => tab.evaluate(() => indexedDB.databases())
+      const before = await versions()
+      await assert.rejects(album(tab, 'open', { takeOver: true }), BLOCKED)
+      assert.deepEqual(await versions(), before)
+      for (const resume of resumes) await resume()
+    }
     await album(tab, 'open', { takeOver: true })
     await album(tab, 'add', 4)
-    for (const resume of resumes) await resume()
     for (const page of earlier) {
       await closes(page)
       await assert.rejects(album(page, 'add', 5), /closed/)

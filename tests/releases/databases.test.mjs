@@ -141,6 +141,29 @@ test("the page asks before it upgrades an app's cluster, and then deletes nothin
   assert.equal(await configOf(again, 'log.cleaner.enable'), 'true')
 })
 
+test('a frozen tab that blocks the upgrade is named as the cause, and its data stays as it is', LONG, async (t) => {
+  const { contents, databases } = await storedBy(RELEASES.at(-1))
+  const { site, browser, page } = await withDatabases(t, databases)
+  // Like a frozen worker, this connection does not close when it is asked to. The other databases are free.
+  const frozen = await browser.open(site.blank)
+  await frozen.evaluate(async () => {
+    const request = indexedDB.open('tabmq/shop/2')
+    await new Promise((resolve) => (request.onsuccess = resolve))
+    Object.assign(globalThis, { held: request.result })
+  })
+
+  await assert.rejects(inTab(page, 'shop', 'open'), ({ message }) => {
+    assert.match(message, /needs an upgrade, but a tab .* does not respond. Switch to that tab or close it/)
+    assert.doesNotMatch(message, /salvage/)
+    return true
+  })
+  await frozen.close()
+  assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
+
+  await inTab(page, 'shop', 'open')
+  assert.deepEqual((await inTab(page, 'shop', 'contents')).topics, contents.topics)
+})
+
 /** Plays an owner of a release, which has no version in its messages. */
 function releasedOwner() {
   const channel = new BroadcastChannel('tabmq/shop')

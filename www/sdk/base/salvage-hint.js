@@ -10,6 +10,7 @@ const NOT_DAMAGE_CODES = [
   'scriptNotLoaded',
   'siteDataBlocked',
   'unknownConfig',
+  'upgradeBlocked',
   'wasmRefused',
 ]
 /** Matches the messages of such failures that have no code. */

@@ -11,6 +11,7 @@ import {
 } from '../base/index.js'
 import { jobFilesDatabase, within } from '../platform/index.js'
 import { released, withReserve } from '../broker/index.js'
+import { checkUpgradable } from './blocked-upgrade.js'
 import { warnOfWipe } from './catalog-watch.js'
 
 /** The time for which another tab may keep a database open before its deletion fails, in ms. */
@@ -243,6 +244,7 @@ export class Catalog {
  */
 export async function nextEpoch(name) {
   warnOfWipe(name)
+  await checkUpgradable(name)
   await loadCatalog(name)
   return withRoom(name, () => beginOwnership(`tabmq/${name}`)).catch(storageRefused)
 }
@@ -440,6 +442,7 @@ export function checkClusterId(name, requested, stored) {
  * @param {string} name
  */
 export async function deleteData(name) {
+  await checkUpgradable(name)
   const { brokers = [], gone = [] } = (await loadCatalog(name)) ?? (await catalogFromDatabases(name)) ?? {}
   const databases = [...brokers, ...gone].map((id) => databaseOf(name, id))
   for (const database of [...databases, jobFilesDatabase(name), `tabmq/${name}`])
