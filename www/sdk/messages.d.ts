@@ -76,6 +76,14 @@ export interface ToAcceptor {
   mustLogIn?: boolean
   /** True if the broker serves the client both with and without a login. */
   mayLogIn?: boolean
+  /** The name from the client's certificate, without `User:`. A login overrides it. */
+  user?: string
+}
+
+/** To a broker's acceptor, from a port that is not Kafka's. `end` gets the authorizer's decision. */
+export interface AccessQuestion {
+  end: MessagePort
+  question: { user: string; address: string; operation: number; resourceType: number; resourceName: string }
 }
 
 /** From a broker's worker to the owner's page. */

@@ -128,10 +128,18 @@ self.onmessage = async ({ data: message, ports }) => {
 function acceptFrom(acceptor) {
   // This worker may run the broker again, with other acceptors.
   const own = host
-  acceptor.onmessage = (/** @type {MessageEvent<import('./messages.js').ToAcceptor | null>} */ { data }) => {
+  acceptor.onmessage = (
+    /** @type {MessageEvent<import('./messages.js').ToAcceptor | import('./messages.js').AccessQuestion | null>} */ {
+      data,
+    },
+  ) => {
     if (!data || host !== own) return
+    if ('question' in data) {
+      const { user, address, operation, resourceType, resourceName } = data.question
+      return data.end.postMessage(host.isAllowed(user, address, operation, resourceType, resourceName))
+    }
     const login = data.mayLogIn ? 'optional' : data.mustLogIn ? 'required' : undefined
-    host.connectClient(data.end, data.host, data.reached, data.listener, login)
+    host.connectClient(data.end, data.host, data.reached, data.listener, login, data.user)
   }
 }
 

@@ -2,12 +2,12 @@
 // ports.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { defer, fromRoot, open, tabmq, until } from '../../support/node.mjs'
+import { defer, fromRoot, kafkajs, open, tabmq, until } from '../../support/node.mjs'
 import { LATE_TIER_UP } from '../../support/v8-flags.mjs'
 import { read, sectionOf, spansOf } from '../../support/markdown.mjs'
 
@@ -134,10 +134,24 @@ test('the compose file starts with the output that the page shows', async (t) =>
   ])
 })
 
-test('a client logs in over TLS with the self-signed certificate', async (t) => {
-  const { node, sh } = await project(t)
-  await sh(sample(ACCESS, 'openssl'))
+test('a user sees only the topic that an ACL allows', async (t) => {
+  const { node } = await project(t)
   assert.equal(await node(sample(ACCESS, 'connectKafka')), "[ 'orders' ]\n")
+})
+
+test('a client logs in over TLS with the self-signed certificate', async (t) => {
+  const { folder, sh } = await project(t)
+  const [openssl, command] = sample(ACCESS, 'openssl').split('\n')
+  await sh(openssl)
+  const flags = command.split(' ').map((word) => (word.endsWith('.pem') ? join(folder, word) : word))
+  const { printed } = tabmq(t, ...flags.slice(2), '--port', '0', '--topic', 'orders')
+  const [, address] = await until('the command is ready', () => /broker 1 is at (\S+)/.exec(printed.out))
+  const admin = kafkajs([address], {
+    ssl: { ca: await readFile(join(folder, 'cert.pem')) },
+    sasl: { mechanism: 'scram-sha-256', username: 'app', password: 'secret' },
+  }).admin()
+  defer(t, () => admin.disconnect())
+  assert.deepEqual(await admin.listTopics(), ['orders'])
 })
 
 test('a second listener gets its own address', async (t) => {

@@ -158,6 +158,10 @@ export function inWords(event, at) {
       return words('storageDeleted', {}, 'bad')
     case 'connectionRefused':
       return words('refused', { reason: t('error.original', { text: reason }) }, 'bad')
+    case 'accessDenied': {
+      const { principal, operation, resourceType, resourceName } = event
+      return words('accessDenied', { principal, operation, resource: `${resourceType} ${resourceName}` }, 'bad')
+    }
     case 'linkChanged':
       return link(event)
     case 'attached':

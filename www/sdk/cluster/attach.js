@@ -1,6 +1,15 @@
 // Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
 // (node/ports/kafka/broker-port.js); this page tells it which to open, and passes its connections to the brokers.
-import { KafkaJSConnectionError, TabmqListenError, TabmqStartError, coded, consecutivePorts } from '../base/index.js'
+import {
+  AUTHORIZER,
+  KafkaJSConnectionError,
+  TabmqListenError,
+  TabmqOptionError,
+  TabmqStartError,
+  coded,
+  consecutivePorts,
+  hasAuthorizer,
+} from '../base/index.js'
 import { ListenerPorts, dial, relay } from '../net/index.js'
 
 /**
@@ -11,6 +20,11 @@ import { ListenerPorts, dial, relay } from '../net/index.js'
  *   function has resolved
  */
 export async function attach(backend, url, detached) {
+  // In Node, the brokers run Kafka's own authorizer in place of an unknown one.
+  const given = backend.config()
+  if (hasAuthorizer(given) && String(given[AUTHORIZER]).trim() !== backend.runningConfig()[AUTHORIZER].trim())
+    throw new TabmqOptionError('config', `the ports stay closed, because tabmq can't run this ${AUTHORIZER}`)
+
   /**
    * The resolvers of the calls that the command has not answered yet, by call number.
    * @type {Map<number, (answer: any) => void>}

@@ -95,6 +95,7 @@ export class ExternalListener {
       advertise: (ports, hosts, listener) => this.#workers.advertise(ports, hosts, listener),
       setUsers: (users) => this.#workers.setUsers(users),
       config: this.#config,
+      runningConfig: () => this.#workers.config,
       closed: this.#closed,
       loadQueues: this.#loadQueues,
     }

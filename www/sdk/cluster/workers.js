@@ -9,6 +9,7 @@ import {
   TabmqStartError,
   because,
   coded,
+  hasAuthorizer,
   otherScript,
   setTimeLimit,
 } from '../base/index.js'
@@ -59,6 +60,12 @@ export class Workers {
    * @type {Set<number>}
    */
   unanswered = new Set()
+
+  /**
+   * The configs with which the brokers run, including the stored ones.
+   * @type {Record<string, string>}
+   */
+  config = {}
 
   ignoredConfigs = new IgnoredConfigs()
   links = new Links((id, message) => this.#workers.get(id)?.postMessage(message))
@@ -139,8 +146,8 @@ export class Workers {
   /**
    * @param {{ pool: import('../platform/worker-pool.js').WorkerPool,
    *   module: WebAssembly.Module, feed: import('../events/feed.js').Feed,
-   *   pulse: string | null, isInMemory: boolean, closed: AbortSignal, configOf: (id: number) => object,
-   *   isVoter: (id: number) => boolean, fenced: () => void, dataDeleted: () => void,
+   *   pulse: string | null, isInMemory: boolean, closed: AbortSignal,
+   *   configOf: (id: number) => { config: Record<string, string> }, isVoter: (id: number) => boolean, fenced: () => void, dataDeleted: () => void,
    *   losses: import('./losses.js').Losses, faults: import('./faults.js').Faults,
    *   autoCreating: (topics: string[]) => void, producerHost: (host: string) => void }} parts as in `Cluster`
    */
@@ -331,9 +338,13 @@ export class Workers {
       }
 
       const config = this.#configOf(id)
+      this.config = config.config
       worker.postMessage({ type: 'open', version: PACKAGE_VERSION, module: this.#module, config, pulse: this.#pulse })
     })
 
+    // A client that could write to the queues' journal could make a stream of any topic.
+    if (hasAuthorizer(this.config) && !this.#latestSettings.has('hidden'))
+      this.#latestSettings.set('hidden', { type: 'hideQueueTopics', streams: [] })
     this.#faults.tell((message) => worker.postMessage(message))
     for (const message of this.#latestSettings.values()) worker.postMessage(message)
     for (const port of this.#acceptors.get(id)?.splice(0) ?? []) worker.postMessage({ type: 'addAcceptor' }, [port])

@@ -25,6 +25,7 @@ const PORT_WAIT_MS = 2000
  *   who can log in
  * @property {AbortSignal} closed
  * @property {() => Record<string, unknown>} config the brokers' configs, as the user has given them
+ * @property {() => Record<string, string>} runningConfig those with which the brokers run, including the stored ones
  * @property {import('../cluster/external-listener.js').LoadQueues} loadQueues
  */
 

@@ -1,12 +1,13 @@
 // Decides who may use each port. The modules that read a Compose or config file only report what it asks for, and the
 // ports only apply the decision.
+import { ANONYMOUS } from '../base/index.js'
 import { replacesGuest } from './config/services/rabbitmq-definitions.js'
 import { EVERYWHERE, isLoopback } from './ports/hosts.js'
 
 export const THIS_MACHINE = '127.0.0.1'
 /** The ports that only ActiveMQ has. */
 export const JMS_PORTS = ['openwire', 'activemqAmqp']
-const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
+const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues', authorization: 'its access rules' }
 
 /**
  * Something that a file asks of a port, and that tabmq can't enforce.
@@ -67,6 +68,13 @@ export function accessTo(
 }
 
 /**
+ * No flag supplies access rules, so `--user` does not open such a port.
+ * @param {string | undefined} cause why tabmq can't enforce a service's authorization
+ * @returns {UnmetRequirement[]}
+ */
+export const unmetRules = (cause) => (cause ? [{ need: 'authorization', cause }] : [])
+
+/**
  * Returns the missing files ("gaps") that keep a service's ports closed. A missing file may hold a login, so the ports
  * open without it only if the service shows no login or TLS, and only for this machine.
  * @param {string[]} gaps a clause for each missing file
@@ -97,12 +105,13 @@ export const keepsGuestLocal = (definitions, { host, users }) =>
 
 /**
  * True if Kafka's ports and the queue server's must not reach each other's data. That is so as soon as a service has a
- * login, unless `--user` takes its place on both sides.
+ * login, unless `--user` takes its place on both sides. A cluster with an authorizer separates them itself.
  * @param {Plan | undefined} plan
  * @param {Flags} flags
  * @param {boolean} hasListeners whether `--listener` is given
  */
 export function separatesKafka(plan, { users }, hasListeners) {
+  if (plan?.queueServices.some(({ unenforced }) => unenforced)) return true
   if (plan?.kafkaHasLogin) return !users || plan.queueServices.length > 0
   return Boolean(plan?.queueServices.some(({ login }) => login)) && (!users || hasListeners)
 }
@@ -124,7 +133,9 @@ const isAllTls = (plan) => !plan?.brokers.some(({ protocols }) => protocols.join
 export function queueAccess(plan, flags, isJmsShared = false) {
   const services = plan?.queueServices ?? []
   const guardService =
-    services.find(({ login, doubts }) => login && doubts.length === 0) ?? services.find(({ login }) => login)
+    services.find(({ login, doubts, unenforced }) => login && doubts.length === 0 && !unenforced) ??
+    services.find(({ login }) => login)
+  const ruledService = services.find(({ unenforced }) => unenforced)
   const jmsServices = services.filter(({ isJms }) => isJms)
   // The flags have their own rules. `--stomp-dialect` would let one service's port speak for the other.
   const hasOpenJms =
@@ -151,8 +162,11 @@ export function queueAccess(plan, flags, isJmsShared = false) {
   const isWeakened = hasUnmet && !users && Boolean(flags.insecure)
   return {
     hasOpenJms,
+    unenforced: ruledService && `tabmq can't enforce the access rules of ${ruledService.name}`,
     /** The services that start. The others must not add their users to the server. */
-    started: services.filter((service) => users || isWeakened || unmetOf(service).length === 0),
+    started: services
+      .filter((service) => users || isWeakened || unmetOf(service).length === 0)
+      .filter(({ unenforced }) => !unenforced || flags.insecure),
     /** @type {Realm | undefined} */
     realm: guardService && !isWeakened ? { name: guardService.name, users: guardService.users } : undefined,
 
@@ -164,13 +178,15 @@ export function queueAccess(plan, flags, isJmsShared = false) {
     port(service, ports, kind) {
       const owner = service ?? (flags.users ? undefined : guardService)
       const portUnmet = (ports.unmet ?? []).filter(({ flag }) => !flag || !flags.tls)
-      const unmet = [...(owner && !users ? unmetOf(owner) : []), ...portUnmet]
+      // The port of a flag serves the queues of all services.
+      const ruled = service ?? ruledService
+      const unmet = [...(owner && !users ? unmetOf(owner) : []), ...unmetRules(ruled?.unenforced), ...portUnmet]
       const takesTls = flags.tls && (!service || isAllTls(plan) || ports.unmet?.length)
       const tls = takesTls ? { ...ports.tls, ...flags.tls } : ports.tls
 
       const addresses = isWeakened || kind === 'management' ? [] : ports.addresses?.[kind]
       const which = portUnmet.length > 0 ? `TLS port for ${kind}` : `${kind} port`
-      const name = portUnmet.length > 0 || !service ? `the ${which} of ${owner?.name}` : service.name
+      const name = portUnmet.length > 0 || !service ? `the ${which} of ${(owner ?? ruled)?.name}` : service.name
       const access = accessTo({ name, login: Boolean(owner?.login), tls: Boolean(tls?.cert), addresses, unmet }, flags)
 
       const hasPermissions = kind.startsWith('stomp') ? ports.stompDialect === 'rabbitmq' : !JMS_PORTS.includes(kind)
@@ -188,19 +204,28 @@ export function queueAccess(plan, flags, isJmsShared = false) {
 }
 
 /**
+ * What Kafka's authorizer means for the other ports.
+ * @typedef {object} Authorizer
+ * @property {string[]} superUsers
+ * @property {boolean} admitsAnonymous a listener is open without a login or a certificate
+ * @property {string} [unenforced] why Kafka's ports are closed
+ */
+
+/**
  * The schema registry reaches only its own topic. A port that the file publishes gets what the file asks for, and any
- * other must not be a way around Kafka's login.
+ * other must not be a way around Kafka's login or its ACLs.
  * @param {Plan | undefined} plan
  * @param {Flags} flags
- * @param {Omit<Realm, 'name'> & { isGuarded: boolean }} kafka `isGuarded` is true if all Kafka ports have the file's
- *   login
+ * @param {Omit<Realm, 'name'> & { isGuarded: boolean, authorizer?: Authorizer }} kafka `isGuarded` is true if all
+ *   Kafka ports have the file's login
  */
 export function registryAccess(plan, flags, kafka) {
   const service = plan?.registry
   const isPublished = service?.port !== undefined
   const usesKafkaUsers = service?.usesKafkaUsers || (!isPublished && kafka.isGuarded)
   // The requirements that the file alone can't meet. A flag may still meet them.
-  const requirements = [...(service?.unmet ?? [])]
+  const authorizer = isPublished ? undefined : kafka.authorizer
+  const requirements = [...(service?.unmet ?? []), ...unmetRules(authorizer?.unenforced)]
   if (usesKafkaUsers && !kafka.check)
     requirements.push({ need: 'login', cause: 'it needs a Kafka login, and tabmq finds no users', flag: '--user' })
   const lacks = (/** @type {UnmetRequirement['need']} */ what) => requirements.some(({ need }) => need === what)
@@ -213,20 +238,59 @@ export function registryAccess(plan, flags, kafka) {
       name: service?.label ?? 'the schema registry',
       login: Boolean(realm),
       addresses: isPublished ? service.addresses : plan?.kafkaHasLogin && !users ? [] : undefined,
-      unmet: requirements.filter(({ need }) => !(need === 'tls' ? tls : users)),
+      unmet: requirements.filter(({ need }) => need === 'authorization' || !(need === 'tls' ? tls : users)),
     },
     flags,
   )
-  return { ...access, realm: access.login ? realm : undefined, tls }
+  return { ...access, realm: access.login ? realm : undefined, tls, checksAcls: Boolean(authorizer) }
 }
 
 /**
- * The control port reaches all data, so a login there must be one of every service that asks for any.
+ * @typedef {object} ControlAccess
+ * @property {Realm[]} realms a login must be one of each
+ * @property {string[]} [superUsers] only these may use other routes than PROBES
+ * @property {string[]} openRoutes
+ * @property {string} advice
+ * @property {string} [warning]
+ */
+
+/** The routes of the control port that show no data and change nothing. */
+export const PROBES = ['GET /ready', 'GET /health']
+
+/**
+ * The control port reaches all data, so a login there must be one of every service that asks for any. No ACL is checked
+ * behind it, so with an authorizer it is for super users.
+ * @param {Realm & { isGuarded: boolean, authorizer?: Authorizer }} kafka as in `registryAccess`
+ * @param {Pick<ReturnType<typeof queueAccess>, 'realm' | 'unenforced'>} queues
+ * @param {Flags} flags
+ * @returns {ControlAccess}
+ */
+export function controlAccess({ isGuarded, authorizer, ...kafka }, queues, flags) {
+  const isAnyoneSuper = authorizer?.admitsAnonymous && authorizer.superUsers.includes(ANONYMOUS)
+  const superUsers = queues.unenforced ? [] : isAnyoneSuper ? undefined : authorizer?.superUsers
+  const withRealms = (/** @type {unknown} */ hasKafka) => [hasKafka ? kafka : [], queues.realm ?? []].flat()
+  const logins = controlLoginsOf(withRealms(isGuarded), flags)
+  if (!superUsers) return logins
+
+  const isUsable = superUsers.some((name) => Object.hasOwn(flags.users ?? kafka.users ?? {}, name))
+  const cause = queues.unenforced ?? 'it is for the users in super.users, and none of them has a password'
+  if (!isUsable && flags.insecure)
+    return { ...logins, warning: logins.warning ?? `the control port is open without access rules, because ${cause}` }
+
+  const restricted = controlLoginsOf(withRealms(true), { ...flags, insecure: flags.insecure && isUsable })
+  if (restricted.realms.length === 0) return restricted
+  const lockout = `the control port serves only /ready and /health, because ${cause}. Use --insecure-ports to open it`
+  return isUsable
+    ? { ...restricted, superUsers, advice: `${restricted.advice} The user must be in super.users.` }
+    : { ...restricted, superUsers, advice: `${lockout[0].toUpperCase()}${lockout.slice(1)}.`, warning: lockout }
+}
+
+/**
  * @param {Realm[]} fileRealms
  * @param {Flags} flags
- * @returns {{ realms: Realm[], openRoutes: string[], advice: string, warning?: string }}
+ * @returns {ControlAccess}
  */
-export function controlAccess(fileRealms, { users, insecure }) {
+function controlLoginsOf(fileRealms, { users, insecure }) {
   if (users) {
     const advice = 'Log in as one of the users of --user, with basic authentication.'
     return { realms: [{ name: '--user', users }], openRoutes: [], advice }
@@ -239,7 +303,7 @@ export function controlAccess(fileRealms, { users, insecure }) {
   const state = insecure ? 'is open without a login' : `admits only a login that is ${who}. ${help}`
   return {
     realms: mayLockEveryoneOut && insecure ? [] : fileRealms,
-    openRoutes: ['GET /ready', 'GET /health'],
+    openRoutes: PROBES,
     advice: `Log in as ${who}, with basic authentication.${mayLockEveryoneOut ? ` ${help}.` : ''}`,
     warning: mayLockEveryoneOut ? `the control port reaches the data of all services, and ${state}` : undefined,
   }

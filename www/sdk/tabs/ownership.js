@@ -212,6 +212,11 @@ export class Ownership {
     return this.#options.rabbitmqVersion
   }
 
+  /** The settings of a cluster that has none stored. */
+  get defaults() {
+    return this.#options.defaults
+  }
+
   /** True if it was closed because its data is gone. */
   get isDeleted() {
     return this.#isDeleted

@@ -1,6 +1,6 @@
 // The interface through which tabmq/amqp uses a cluster's tab. tabmq/amqp is bundled by itself, so it can't import the
 // cluster's classes.
-import { JOURNAL_TOPIC, PACKAGE_VERSION, restored } from '../base/index.js'
+import { JOURNAL_TOPIC, PACKAGE_VERSION, hasAuthorizer, restored } from '../base/index.js'
 import { refusesBlobs, trusted } from '../platform/index.js'
 import { workerOn } from './client-hosts.js'
 
@@ -15,6 +15,8 @@ export function queueLink(cluster, feed, ownership) {
   // The queue server is worker 0 of this tab. Lent clients count from 1.
   const worker = workerOn(tab, 0)
   let resets = 0
+  let isSeparate = false
+  const unstoredDefaults = 'defaults' in ownership ? ownership.defaults : undefined
   let servers = cluster.bootstrapServers()
   // A new owner may name this tab as the host before it knows its brokers, and a server without any would load for
   // ever.
@@ -40,6 +42,13 @@ export function queueLink(cluster, feed, ownership) {
     storedAs: 'storedAs' in ownership ? ownership.storedAs : undefined,
     get rabbitmqVersion() {
       return 'rabbitmqVersion' in ownership ? ownership.rabbitmqVersion : undefined
+    },
+    // The queue server is not checked by the authorizer, so it must not pass topics on to its clients.
+    get isSeparate() {
+      return isSeparate || hasAuthorizer((ownership.settings ?? unstoredDefaults)?.config)
+    },
+    set isSeparate(value) {
+      isSeparate = value
     },
     isDeleted: () => 'isDeleted' in ownership && ownership.isDeleted,
     journal() {

@@ -286,9 +286,11 @@ test("a pattern, a fetch session and DescribeLogDirs don't reveal the queues' to
     ask(1, 7, `ffffffff 00000000 00000000 00100000 00 ${session} 0000000${epoch} ${topics} 00000000`)
   const session = (await fetch('00000000', 0, partition('events'))).toString('hex', 6, 10)
   assert.notEqual(session, '00000000')
-  const refusal = await fetch(session, 1, partition('__queues'))
-  assert.equal(refusal.readInt16BE(refusal.indexOf('__queues') + 16), 29, 'TOPIC_AUTHORIZATION_FAILED')
-  for (const epoch of [1, 2]) assert.ok(!(await fetch(session, epoch, '00000000')).includes('__queues'))
+  // The partition stays in the session, and each later fetch is refused too.
+  for (const [at, topics] of [partition('__queues'), '00000000'].entries()) {
+    const refusal = await fetch(session, at + 1, topics)
+    assert.equal(refusal.readInt16BE(refusal.indexOf('__queues') + 16), 29, 'TOPIC_AUTHORIZATION_FAILED')
+  }
 
   // FindCoordinator, and a ConsumerGroupHeartbeat that joins. Its response has the number of topics plus 1 at byte 19.
   const topics = await until('the member has an assignment', async () => {

@@ -92,7 +92,6 @@ test("a listener whose security can't be read or enforced stays closed, or opens
     [k({}, { volumes: ['./gone:/mnt/shared/config'] }), 'config is missing'],
     [k({ KAFKA_ADVERTISED_PROTOCOL_NAME: 'A', KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'A:SSL' }), 'KAFKA_PROTOCOL_NAME'],
     [k({}, { env_file: 'gone.env' }), 'gone.env'],
-    [k({ ...BOTH, ...jaas(), KAFKA_AUTHORIZER_CLASS_NAME: 'A' }, { ports: ['9094:9094'] }), 'ACLs'],
     [bootstrap('on.yml'), 'finds no users'],
     [bootstrap('broken.yml'), "can't be read"],
     [bootstrap('gone.yml'), 'is missing'],

@@ -108,11 +108,10 @@ test("the command starts it with the file's level, also after a reset", async (t
   assert.equal(await level(), 'FULL')
 })
 
+const SASL_REDPANDA = 'redpanda start --set enable_sasl=true --set superusers=[kim]'
+
 test("--registry-port is no way around Kafka's login", async (t) => {
-  const r = redpanda(
-    { RP_BOOTSTRAP_USER: 'kim:secret' },
-    { ports: ['9092'], command: 'redpanda start --set enable_sasl=true' },
-  )
+  const r = redpanda({ RP_BOOTSTRAP_USER: 'kim:secret' }, { ports: ['9092'], command: SASL_REDPANDA })
   const { at } = await started(t, { r }, '--registry-port', '0')
   for (const [login, status] of Object.entries({ '': 401, 'kim:secret': 200, 'kim:wrong': 401 }))
     assert.equal((await call(at['schema registry'], login, 'GET /subjects')).status, status)
@@ -140,7 +139,7 @@ test("Redpanda's http_basic admits its users over TLS, while a broker can check 
   const { cert, key } = await certificate(t)
   const r = redpanda(
     { RP_BOOTSTRAP_USER: 'kim:secret' },
-    { ports: ['9092', '8081'], command: 'redpanda start --set enable_sasl=true', volumes: ['./conf:/etc/redpanda'] },
+    { ports: ['9092', '8081'], command: SASL_REDPANDA, volumes: ['./conf:/etc/redpanda'] },
   )
   const schema_registry = {
     schema_registry_api: [{ address: '0.0.0.0', port: 8081, authentication_method: 'http_basic' }],

@@ -73,6 +73,7 @@ export default {
   'event.storageStalled': 'storage does not answer: {reason}',
   'event.storageRecovered': 'storage works again',
   'event.storageFailed': 'storage refused a write: {reason}',
+  'event.accessDenied': 'denied {principal} the operation {operation} on {resource}',
   'event.refused': 'closed a connection: {reason}',
   'event.linkCut': 'link to broker {to}: cut',
   'event.linkSlow': 'link to broker {to}: {ms} ms slower',

@@ -49,6 +49,7 @@ export default {
   'event.storageStalled': '저장소가 응답하지 않음: {reason}',
   'event.storageRecovered': '저장소가 다시 작동함',
   'event.storageFailed': '저장소가 쓰기를 거부함: {reason}',
+  'event.accessDenied': '접근을 거부함: {principal}, 작업 {operation}, 대상 {resource}',
   'event.refused': '연결을 닫음: {reason}',
   'event.linkCut': '브로커 {to} 방향 링크: 끊김',
   'event.linkSlow': '브로커 {to} 방향 링크: {ms}ms 지연',

@@ -36,7 +36,7 @@ export const KINDS = {
     'storageDeleted',
   ],
   groups: ['groupState', 'deadLettersLost'],
-  links: ['linkChanged', 'connectionRefused', 'attached', 'detached'],
+  links: ['linkChanged', 'connectionRefused', 'accessDenied', 'attached', 'detached'],
 }
 
 /** @typedef {{ kind: string, broker: string, topic: string }} Filter '' for all */

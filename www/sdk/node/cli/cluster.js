@@ -2,13 +2,17 @@
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
 import {
+  AUTHORIZER,
   IF_MISSING,
   JOURNAL_TOPIC,
   NAMES_IN_FILES,
   QUEUE_LINK,
+  STANDARD_AUTHORIZER,
+  hasAuthorizer,
   isOfStorage,
   kafkaSeriesOf,
   placeAt,
+  superUsersIn,
 } from '../../base/index.js'
 import { ensureStartTopics } from '../../cluster/index.js'
 import { controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
@@ -37,8 +41,9 @@ import { configFlagsOf, listenersOf, securityOf, topicsOf, warnOfFewBrokers, war
 import { kafkaHint, printQueueUrls, queueHint, securityHint } from './hints.js'
 import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summary.js'
 import { chooseKafkaVersion, chooseRabbitmqVersion } from './versions.js'
+import { unenforcedIn } from '../config/authorization.js'
 import { configNamed } from '../config/config-names.js'
-import { withTimestampLimits } from '../config/services/kafka-configs.js'
+import { byName, withTimestampLimits } from '../config/services/kafka-configs.js'
 import { openControlPort } from './control/port.js'
 import { startRegistry } from './registry-port.js'
 import { snapshotToLoad } from './snapshots.js'
@@ -114,6 +119,7 @@ const rabbitmqVersion = chooseRabbitmqVersion(
   access.started.flatMap(({ namedVersion = [] }) => namedVersion),
 )
 const isSeparate = separatesKafka(wholePlan, flags, listeners !== undefined)
+const unenforced = plan?.unenforced ?? unenforcedIn(byName(configFlags.map(([name, value]) => [name, value ?? ''])))
 
 const flagDefinitions = values.definitions === undefined ? [] : [readDefinitions(values.definitions)]
 const definitions = [
@@ -158,7 +164,7 @@ try {
     refuse(`another copy with this file uses the data folder ${volumeFolder}. ${ALTERNATIVES}`, 1)
   if (error.name === 'TabmqOptionError' && error.message.startsWith('users') && !security.users)
     refuse(`--config-file: ${printable(error.message)}`, 2)
-  const isOfFile = { topics: !values.topic, clusterId: !values['cluster-id'] }[String(error.option)]
+  const isOfFile = { topics: !values.topic, acls: true, clusterId: !values['cluster-id'] }[String(error.option)]
   if (error.name === 'TabmqOptionError' && plan && isOfFile)
     refuse(`--config-file: ${printable(error.message)}${volumeFolder ? ` (the data is in ${volumeFolder})` : ''}`, 2)
   if (error.name === 'TabmqOptionError')
@@ -201,8 +207,8 @@ function kafkaOptions() {
       usersAreFromFiles: !security.users,
       tlsIsFromFiles: !security.tls,
       insecure: flags.insecure,
-      // A separate queue server hides its topics itself, and knows more of them.
-      queuesHaveLogin: !isSeparate && portDecisions.some(({ isOpen, options }) => isOpen && options.users),
+      unenforced,
+      queuesHaveLogin: portDecisions.some(({ isOpen, options }) => isOpen && options.users),
     },
   }
 }
@@ -245,7 +251,7 @@ async function runCluster() {
 
   const fileConfigs =
     kafkaSeriesOf(kafkaVersion.version) === '3.9' ? withTimestampLimits(plan?.configs ?? []) : plan?.configs
-  const configs = Object.fromEntries([...(fileConfigs ?? []), ...configFlags])
+  const configs = withEnforcedAuthorizer([...(fileConfigs ?? []), ...configFlags])
   const cluster = await createCluster({
     brokers: brokerCount,
     profile: /** @type {any} */ (profile),
@@ -255,6 +261,7 @@ async function runCluster() {
     ...{ [NAMES_IN_FILES]: plan?.brokers.length ? fileConfigs?.map(([name]) => configNamed(name)) : undefined },
     // As in Docker, a command that creates a topic leaves an existing one as it is.
     topics: [...(plan?.topics ?? []).map((spec) => ({ ...spec, [IF_MISSING]: true })), ...(values.topic ?? [])],
+    acls: plan?.acls,
     clusterId: values['cluster-id'] ?? plan?.clusterId,
     dataDir,
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
@@ -292,20 +299,28 @@ async function runCluster() {
 
   /** @type {import('./summary.js').Row[]} */
   const rows = []
+  /** @type {Partial<ReturnType<typeof kafkaLogins> & { backend: Parameters<typeof kafkaLogins>[0] }>} */
   let kafkaAuth = { users: {} }
+  const hasAcls = hasAuthorizer(cluster.settings?.config)
   const addresses =
     kafka &&
     (await listen(cluster, kafka, {
-      report: (row) => rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
-      opened: (backend, users) => (kafkaAuth = kafkaLogins(backend, users)),
+      report: (row) =>
+        rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL', acls: hasAcls && 'yes' }),
+      opened: (backend, users) => (kafkaAuth = { ...kafkaLogins(backend, users), backend }),
     }))
   warnOfConflicts(values, configFlags, addresses)
   portDecisions = withoutKafkaPorts(portDecisions, queuePorts, rows)
 
-  const guardsKafka = plan?.kafkaHasLogin && rows.every((row) => !row.isOpen || row.login || row.clientCertificate)
+  const admitsAnonymous = rows.some((row) => row.isOpen && !row.login && !row.clientCertificate)
+  const guardsKafka = Boolean(plan?.kafkaHasLogin) && !admitsAnonymous
+  const authorizer = hasAcls
+    ? { superUsers: superUsersIn(cluster.settings?.config), admitsAnonymous, unenforced }
+    : undefined
+  const kafkaRealm = { name: plan?.brokers[0]?.name ?? 'Kafka', ...kafkaAuth, isGuarded: guardsKafka, authorizer }
   // The inspector shows Kafka's topics to RabbitMQ's administrators.
   const { urls, services: opened } = queues
-    ? await serveQueues(queues, isSeparate && guardsKafka ? undefined : inspectorLinkOf(cluster))
+    ? await serveQueues(queues, hasAcls || (isSeparate && guardsKafka) ? undefined : inspectorLinkOf(cluster))
     : { urls: {}, services: [] }
   rows.push(...portDecisions.map((one, at) => queueRow(one, Object.values(opened[at] ?? {})[0])))
   const serviceUrls = groups.flatMap((group) => {
@@ -320,13 +335,12 @@ async function runCluster() {
     cluster,
     plan,
     { ...flags, port: registryPort, origins: values.origin, needsFreePort },
-    { ...kafkaAuth, isGuarded: Boolean(guardsKafka) },
+    kafkaRealm,
   )
   const registryUrls = { registryUrl: registry.url }
   if (registry.url && plan?.registry) serviceUrls.push({ name: plan.registry.name, urls: registryUrls })
 
-  const kafkaRealm = guardsKafka ? { name: plan.brokers[0].name ?? 'Kafka', ...kafkaAuth } : []
-  const control = controlAccess([kafkaRealm, access.realm ?? []].flat(), flags)
+  const control = controlAccess(kafkaRealm, access, flags)
   if (controlPort !== null && control.warning) console.warn(`tabmq: ${printable(control.warning)}`)
 
   cluster.on('event', (event) => {
@@ -372,12 +386,16 @@ async function runCluster() {
   const pageUrl = ui && (await serveUi(Object(cluster)[QUEUE_LINK].admitPage, cluster.closed, page))
   if (pageUrl) console.log(`the page is at ${pageUrl}`)
 
-  const tryKafka = kafkaHint(addresses, cluster.settings?.config ?? {}, topics)
+  const tryKafka = hasAcls ? '' : kafkaHint(addresses, cluster.settings?.config ?? {}, topics)
   const openRows = rows
     .filter(({ isOpen }) => isOpen)
     .map((row) => ({ ...row, users: row.login && row.login !== 'guest' }))
   if (registry.row) rows.push(registry.row)
-  if (controlUrl) rows.push(rowAt('control', controlUrl, control.realms.length > 0 && 'password'))
+  if (controlUrl)
+    rows.push({
+      ...rowAt('control', controlUrl, control.realms.length > 0 && 'password'),
+      acls: control.superUsers && 'super users only',
+    })
   if (pageUrl) rows.push(rowAt('page', pageUrl, 'token in its address'))
   for (const line of plan ? serviceLines(plan, serviceUrls, rows, registry.line) : []) console.log(line)
   for (const { line } of [kafkaVersion, rabbitmqVersion]) if (line) console.log(line)
@@ -387,7 +405,7 @@ async function runCluster() {
     )
   else if (!dataDir && plan?.dataVolumes.length)
     console.log("the data is in memory, because the profile test does not use the file's volumes or log.dirs")
-  if (plan || security.users || security.tls || securityHint(openRows) || !isLoopback(host))
+  if (plan || hasAcls || security.users || security.tls || securityHint(openRows) || !isLoopback(host))
     console.log(tableLines(rows).join('\n'))
 
   printWarnings()
@@ -399,6 +417,17 @@ async function runCluster() {
     ? ''
     : queueHint(urls)
   console.log(`ready\n\n${tryQueues}${tryKafka}${securityHint(openRows)}Ctrl-C ends the cluster.`)
+}
+
+/**
+ * The option `config`. If tabmq can't enforce the authorization, the brokers still get Kafka's own authorizer, which
+ * guards the other ports. With `--insecure-ports`, they get none.
+ * @param {[name: string, value: string | null][]} configs
+ */
+function withEnforcedAuthorizer(configs) {
+  if (!unenforced) return Object.fromEntries(configs)
+  const others = configs.filter(([name]) => configNamed(name) !== AUTHORIZER)
+  return { ...Object.fromEntries(others), [AUTHORIZER]: flags.insecure ? null : STANDARD_AUTHORIZER }
 }
 
 function warnOfQueuePorts() {

@@ -23,6 +23,7 @@ const LABELS = {
  * @property {string | boolean} login
  * @property {boolean} tls
  * @property {boolean} [clientCertificate]
+ * @property {string | false} [acls] how Kafka's ACLs apply there
  */
 
 /**
@@ -53,17 +54,19 @@ export function queueRow({ group, kind, hasPermissions, options }, url) {
 
 /** @param {Row[]} rows */
 export function tableLines(rows) {
-  const cells = rows.map(({ name, isOpen, host, ports: [first, ...others], login, tls, clientCertificate }) =>
+  const cells = rows.map(({ name, isOpen, host, ports: [first, ...others], login, tls, clientCertificate, acls }) =>
     isOpen
       ? [
           name,
           [addressOf(host, first), ...others].join(),
           String(login || 'none'),
           clientCertificate ? 'with client certificates' : tls ? 'yes' : 'no',
+          acls || '-',
         ]
-      : [name, 'closed', '-', '-'],
+      : [name, 'closed', '-', '-', '-'],
   )
-  const table = [['port', 'address', 'login', 'TLS'], ...cells]
+  const hasAcls = rows.some(({ isOpen, acls }) => isOpen && acls)
+  const table = [['port', 'address', 'login', 'TLS', 'ACLs'], ...cells].map((row) => (hasAcls ? row : row.slice(0, -1)))
   const widths = table[0].map((_, at) => table.reduce((most, row) => Math.max(most, row[at].length), 0))
   return table.map((row) => printable(`  ${row.map((cell, at) => cell.padEnd(widths[at])).join('  ')}`.trimEnd()))
 }
@@ -81,7 +84,12 @@ export function listenerLines({ listeners = {}, protocols = {} }) {
  * @param {Row[]} rows
  * @param {string} [registryLine]
  */
-export function serviceLines({ brokers, topics, queueServices, registry, skipped }, queuePorts, rows, registryLine) {
+export function serviceLines(
+  { brokers, topics, acls, queueServices, registry, skipped },
+  queuePorts,
+  rows,
+  registryLine,
+) {
   const kafkaLines = brokers.flatMap(({ name, nodeId }, at) => {
     const renumbered = nodeId !== undefined && nodeId !== at + 1 ? ` (node id ${nodeId} in the file)` : ''
     return name ? `started ${name} as broker ${at + 1}${renumbered}` : []
@@ -109,6 +117,7 @@ export function serviceLines({ brokers, topics, queueServices, registry, skipped
     ...queueLines,
     ...(registryLine ? [registryLine] : []),
     ...(topics.length > 0 ? [`topics from the file: ${listed(topics.map(({ topic }) => topic))}`] : []),
+    ...(acls.length > 0 ? [`ACLs from the file: ${acls.length}`] : []),
     ...grouped(skipped.map(({ name, why }) => pair(name, why))).map(
       ([why, names]) => `skipped ${names.join(', ')}: ${why}`,
     ),

@@ -29,7 +29,7 @@ export const isIdle = (name) => isForImage(name) || isIdleConfig(configNamed(nam
 
 /** The configs that have no effect here, although a client can notice the difference. */
 const VISIBLE_TO_CLIENTS =
-  /(^|\.)(sasl|ssl|tls)\.|^(authorizer|super|principal|delegation|config\.providers|(node|broker)\.id$|max\.connection|connections|replica\.selector|log\.message\.timestamp|transaction\.two)|policy\.class|system\.enable/
+  /(^|\.)(sasl|ssl|tls)\.|^(principal|delegation|config\.providers|(node|broker)\.id$|max\.connection|connections|replica\.selector|log\.message\.timestamp|transaction\.two)|policy\.class|system\.enable/
 
 /**
  * True for a config of a file that only tunes Kafka's process, and so needs no warning.

@@ -1,7 +1,8 @@
 // Takes broker configs as people have them in a server.properties or a compose file.
 import { isBrokerConfig } from '../../tabmq.js'
+import { brokersAuthorizer } from './authorization.js'
 import { FOR_LISTENERS, configNamed, isForImage } from './config-names.js'
-import { withShortList } from '../../base/index.js'
+import { AUTHORIZER, withShortList } from '../../base/index.js'
 import { isIdleConfig } from './idle-configs.js'
 
 /**
@@ -22,7 +23,9 @@ export function sortConfigs(given) {
     console.warn(`tabmq: these configs have no effect here: ${withShortList(idle.join(', '))}${hints(idle)}`)
   const asObject = (/** @type {typeof entries} */ some) =>
     Object.fromEntries(some.map(({ name, value }) => [name, value]))
-  return { forBrokers: asObject(used.filter(({ idle }) => !idle)), all: asObject(entries) }
+  const forBrokers = asObject(used.filter(({ idle }) => !idle))
+  if (forBrokers[AUTHORIZER]) forBrokers[AUTHORIZER] = brokersAuthorizer(forBrokers[AUTHORIZER])
+  return { forBrokers, all: asObject(entries) }
 }
 
 /**
@@ -33,6 +36,5 @@ function hints(names) {
   const has = (/** @type {RegExp} */ pattern) => names.some((name) => pattern.test(name))
   const login = has(/(^|\.)(sasl|ssl)\.|_SSL_/) ? '. For logins and TLS, set users and tls (--user, --tls-cert)' : ''
   const topics = has(/^KAFKA_CREATE_TOPICS$/) ? '. For topics, set topics (--topic)' : ''
-  const acls = has(/^authorizer\./) ? '. There are no ACLs, so every client may do everything' : ''
-  return login + acls + topics + (has(/^log\.dirs?$/) ? '. For data on disk, set dataDir (--data-dir)' : '')
+  return login + topics + (has(/^log\.dirs?$/) ? '. For data on disk, set dataDir (--data-dir)' : '')
 }

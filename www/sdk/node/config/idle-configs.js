@@ -2,9 +2,8 @@
 
 const NAMES = new Set(
   `add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms advertised.host.name
-advertised.port allow.everyone.if.no.acl.found super.users
-alter.config.policy.class.name alter.log.dirs.replication.quota.window.num
-alter.log.dirs.replication.quota.window.size.seconds authorizer.class.name auto.include.jmx.reporter
+advertised.port alter.config.policy.class.name alter.log.dirs.replication.quota.window.num
+alter.log.dirs.replication.quota.window.size.seconds auto.include.jmx.reporter
 background.threads broker.id broker.id.generation.enable client.quota.callback.class config.providers
 connection.failed.authentication.delay.ms connections.max.idle.ms connections.max.reauth.ms
 control.plane.listener.name controlled.shutdown.enable controlled.shutdown.max.retries

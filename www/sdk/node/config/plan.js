@@ -11,6 +11,7 @@ import { activemqService } from './services/activemq.js'
 import { dataVolumesOf, logFoldersOf } from './services/data-volumes.js'
 import { kafkaVersionIn } from './services/image-versions.js'
 import { clusterIdIn, nodeIdOf, sharedConfigs } from './services/kafka.js'
+import { authorizerOf } from './services/kafka-authorizer.js'
 import { demandsIn, oneCluster } from './services/kafka-clusters.js'
 import { kafkaConfigs } from './services/kafka-configs.js'
 import { usableConfig } from './services/kafka-ports.js'
@@ -20,6 +21,7 @@ import { rabbitmqService } from './services/rabbitmq.js'
 import { readRedpanda, startsRedpanda } from './services/redpanda.js'
 import { registryOf } from './services/registry.js'
 import { selectServices, warnAbout } from './services/selection.js'
+import { setupAcls } from './services/setup-acls.js'
 import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
 import { readBytes, readText } from './text-files.js'
@@ -98,6 +100,10 @@ export function planOf(files, options, warn) {
     const hasSasl = listening.some(({ protocols }) => protocols.some((protocol) => protocol.startsWith('SASL')))
     const queuesTakeUsers = hasUsers && (!hasSasl || Boolean(options.isExposed))
 
+    // The brokers beyond `count` have rules for the same topics.
+    const authorizer = authorizerOf(allBrokers, overridden, warn)
+    const foreign = otherClusters.flatMap(({ service }) => service ?? [])
+
     const plan = {
       /** The number of brokers in the compose file, of which `count` start. */
       described: kafka.length > 0 ? allBrokers.length : 0,
@@ -109,7 +115,10 @@ export function planOf(files, options, warn) {
       ],
       brokers: listening,
       kafkaImages: brokers.flatMap(({ service }) => (service?.baseImage ? kafkaVersionIn(service.baseImage) : [])),
-      configs: sharedConfigs(brokers, { ...limits, overridden }, warn),
+      configs: [...sharedConfigs(brokers, { ...limits, overridden }, warn), ...authorizer.configs],
+      acls: authorizer.isOn && !authorizer.unenforced ? setupAcls(active, { setup, foreign }, warn) : [],
+      /** Why tabmq can't enforce Kafka's authorization. */
+      unenforced: authorizer.unenforced,
       ...usableTopics(
         withCommands(variableTopics, allBrokers.length > 0 ? active : []),
         { ...limits, taken: flagTopics, setup },

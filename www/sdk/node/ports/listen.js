@@ -7,6 +7,7 @@ import {
   by,
   check,
   flattened,
+  hasAuthorizer,
   oneOf,
   restored,
   text,
@@ -63,7 +64,7 @@ export async function listen(backend, givenOptions) {
 
   const command = givenOptions[FROM_COMMAND]
   const ids = backend.brokers().map(({ id }) => id)
-  const context = { host, ids, ...secured, command }
+  const context = { host, ids, ...secured, command, hasAuthorizer: hasAuthorizer(backend.runningConfig()) }
   const planned = plannedListeners(backend.config(), { ...context, listeners, port, advertise })
   const open = planned.listeners.filter(({ isOpen = true }) => isOpen)
 
@@ -92,8 +93,7 @@ export async function listen(backend, givenOptions) {
         ...secured,
       })
     const queuesHaveLogin = command ? command.queuesHaveLogin : hasQueues && secured.users
-    if (queuesHaveLogin && open.some(admitsAnyone))
-      await Object((await backend.loadQueues()).tab)[QUEUE_LINK].hideTopics([])
+    if (queuesHaveLogin && open.some(admitsAnyone)) await hideQueueTopics((await backend.loadQueues()).tab)
     const admitted = command?.usersAreFromFiles ? usersOfFiles(open, warn) : secured.users
     await listening.open(admitted)
     command?.opened?.(backend, admitted ?? [])
@@ -178,6 +178,14 @@ async function startQueues({ module, tab }, { definitions, ...options }) {
   if (definitions !== undefined) options.amqpPort ??= 0
   const json = typeof definitions === 'string' ? definitions : JSON.stringify(definitions ?? {})
   options.hasLocalGuest = keepsGuestLocal([{ text: json }], options)
-  if (options.hasLocalGuest) await Object(tab)[QUEUE_LINK].hideTopics([])
+  if (options.hasLocalGuest) await hideQueueTopics(tab)
   return options
+}
+
+/** @param {import('../../index.js').Cluster} cluster */
+async function hideQueueTopics(cluster) {
+  /** @type {import('../../amqp/messages.js').Link} */
+  const link = Object(cluster)[QUEUE_LINK]
+  // A separate queue server hides its topics itself, and knows more of them.
+  if (!link.isSeparate) await link.hideTopics?.([])
 }

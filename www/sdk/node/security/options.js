@@ -20,6 +20,8 @@ const PASSWORD_BYTES_MAX = 1024
  * @property {string} cert
  * @property {string} key
  * @property {string} [ca]
+ * @property {boolean} [isCertificateOptional] a client may also come without one
+ * @property {string} [mappingRules] Kafka's `ssl.principal.mapping.rules`
  * @property {string} [ciphers]
  */
 

@@ -17,7 +17,11 @@ const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex')
  */
 export const socketServer = (pair, options, accept) =>
   pair
-    ? endHandshakesOnClose(process.getBuiltinModule('node:tls').createServer(withTls(pair, options), accept))
+    ? endHandshakesOnClose(
+        process
+          .getBuiltinModule('node:tls')
+          .createServer(withTls(pair, options), (socket) => (isUntrusted(socket) ? socket.destroy() : accept(socket))),
+      )
     : createServer(options, accept)
 
 /**
@@ -36,12 +40,20 @@ export const httpServer = (pair, options, serve) =>
  * @param {NonNullable<Pair>} pair
  * @param {T} options
  */
-const withTls = ({ ca, ...pair }, options) => ({
+const withTls = ({ cert, key, ciphers, ca, isCertificateOptional }, options) => ({
   ...options,
-  ...pair,
-  ...(ca !== undefined && { ca: trustAnchors(ca), requestCert: true, rejectUnauthorized: true }),
+  cert,
+  key,
+  ...(ciphers && { ciphers }),
+  ...(ca !== undefined && { ca: trustAnchors(ca), requestCert: true, rejectUnauthorized: !isCertificateOptional }),
   handshakeTimeout: HANDSHAKE_MS,
 })
+
+/**
+ * Where a certificate is optional, Node also admits one that no trusted CA has signed.
+ * @param {import('node:tls').TLSSocket} socket
+ */
+const isUntrusted = (socket) => !socket.authorized && socket.getPeerX509Certificate() !== undefined
 
 /**
  * Java trusts every CA of a truststore, but OpenSSL only self-signed ones and those that are marked as trusted.

@@ -1,5 +1,6 @@
 // Checks the logins at the control port. access.js decides which users may log in.
 import { once } from 'node:events'
+import { PROBES } from '../../access.js'
 import { digest, isAmong, loginOf } from '../../ports/http.js'
 import { HttpError } from './port.js'
 
@@ -13,11 +14,11 @@ const CHECK_MS = 5000
  */
 
 /**
- * @param {ReturnType<typeof import('../../access.js').controlAccess>} access
+ * @param {import('../../access.js').ControlAccess} access
  * @param {import('../../../amqp.js').Queues} [queues]
  * @returns {(authorization: string, route: string) => Promise<void>} rejects with a HttpError
  */
-export function controlLogins({ realms, openRoutes, advice }, queues) {
+export function controlLogins({ realms, superUsers, openRoutes, advice }, queues) {
   /** @type {Check} */
   async function isAdministrator(login) {
     if (!queues || (login.user === 'guest' && login.password === 'guest')) return false
@@ -33,6 +34,8 @@ export function controlLogins({ realms, openRoutes, advice }, queues) {
     const login = loginOf(authorization)
     for (const admits of openRoutes.includes(route) ? [] : checks)
       if (!login || !(await admits(login, route))) throw new HttpError(401, advice)
+    if (superUsers && !PROBES.includes(route) && !superUsers.includes(login?.user ?? ''))
+      throw new HttpError(403, advice)
   }
 }
 

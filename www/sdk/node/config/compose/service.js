@@ -41,6 +41,8 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[]} hereDocuments
  * @property {string[]} unread the scripts that it runs, and that the files don't have
  * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow
+ * @property {string[][]} edits each change of those settings, with the text that may get into it
+ * @property {boolean} isCut it runs too many commands to read them all
  * @property {string[]} doubts why it may ask for a login or TLS that tabmq can't see, each as a clause
  * @property {string[]} gaps the missing files that may have any setting, each as a clause
  * @property {(replica?: number) => Map<number, number[]> | undefined} published the host's ports by the container's;
@@ -145,7 +147,8 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
   const mainScript = readScript([{ words: mainWords, env, folder }])
   const hookScript = readScript(hooks)
   const buildScript = readScript((built?.runs ?? []).map((text) => ({ words: ['sh', '-c', text], env, folder })))
-  if (mainScript.isCut || hookScript.isCut) {
+  const isCut = Boolean(mainScript.isCut || hookScript.isCut)
+  if (isCut) {
     warnings.push(`${name} runs too many commands, so only the first ones are read`)
     doubts.push('it runs too many commands to read them all')
   }
@@ -202,6 +205,8 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     hereDocuments: mainScript.hereDocuments,
     unread: [...mainScript.unread, ...hookScript.unread],
     edited: [...new Set(edits.map(([target]) => target))],
+    edits,
+    isCut,
     doubts,
     gaps,
     published: (replica = 0) =>

@@ -8,6 +8,7 @@ const STARTS_BROKER =
 const SETTING =
   /^(KAFKA|RABBITMQ|ACTIVEMQ|ARTEMIS|SCHEMA_REGISTRY(?!_URL)|KARAPACE)_\w+$|((server|kafka|broker|schema-registry)\.properties|rabbitmq[^/]*\.conf(ig)?|advanced\.config|(activemq|broker)\.xml|(redpanda|bootstrap)\.yaml)$|^\/etc\/rabbitmq/
 const SECURE_LISTENER = /(listeners|protocol[._]map)\W.{0,1000}(sasl|ssl)|^s\W.{0,100}PLAINTEXT.{0,100}(sasl_|ssl)/i
+const AUTHORIZES = /authorizer[._]class[._]name|authorizationPlugin/i
 const ASKS_FOR_LOGIN = new RegExp(
   String.raw`protocol[._]map=${UNKNOWN}|client[._]auth\W+required|enable_sasl\W+true|default_(user|pass)(?![ =:']+guest'?$)|load_definitions|definitions\.local|auth_(backends|mechanisms)|ssl_options|AuthenticationPlugin|\b(ACTIVEMQ|ARTEMIS)_\w*PASSWORD`,
   'im',
@@ -41,6 +42,7 @@ export const mayRestrict = restrictsMoreThan('')
 export function settlesAccess(env) {
   const text = [...env].map((pair) => pair.join('=')).join('\n')
   const hasProtocols = /^KAFKA_\w*(PROTOCOL_MAP=.|LISTENERS=PLAINTEXT:[^,\n]*(,CONTROLLER:[^,\n]*)?$)/m.test(text)
+  if (AUTHORIZES.test(text)) return false
   return hasProtocols
     ? /^KAFKA_\w*LISTENERS=./m.test(text) && !mayRestrict(text)
     : Boolean(env.get('RABBITMQ_DEFAULT_USER') && env.get('RABBITMQ_DEFAULT_PASS'))
@@ -83,7 +85,7 @@ export function scriptOf(starts, files) {
   const script = commandsOf(starts, files)
   const isStart = (/** @type {string[]} */ words) => words[0] !== 'echo' && STARTS_BROKER.test(words.join(' '))
   const edits = script.edits.filter(
-    ([target, text]) => SETTING.test(target) || (/[./]/.test(target) && mayRestrict(text)),
+    ([target, text]) => SETTING.test(target) || (/[./]/.test(target) && (mayRestrict(text) || AUTHORIZES.test(text))),
   )
 
   // Whichever way its script takes, a broker's container starts the broker.

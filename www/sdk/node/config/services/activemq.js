@@ -1,6 +1,7 @@
 // An ActiveMQ Classic or Artemis service: its ports and its users.
 import { Properties } from 'properties-file/parser'
 import { closingGaps } from '../../access.js'
+import { unenforcedRules } from './activemq-authorization.js'
 import { mountedPaths, withTag, xmlOf } from './activemq-xml.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
 
@@ -50,15 +51,8 @@ const LOGINS = [
 /** CONFIG_FILES may have any setting, and LOGIN_FILES only logins. */
 const CONFIG_FILES = /\/((activemq|broker)[\w-]*\.xml|conf)$/
 const LOGIN_FILES = /\/(login\.config|(artemis-)?users\.properties)$/
-/** Elements that change where messages go, or who may read them. */
-const IGNORED_ELEMENTS = [
-  'compositeQueue',
-  'compositeTopic',
-  'mirroredQueue',
-  'networkConnector',
-  'authorizationPlugin',
-  'divert',
-]
+/** Elements that change where messages go. */
+const IGNORED_ELEMENTS = ['compositeQueue', 'compositeTopic', 'mirroredQueue', 'networkConnector', 'divert']
 
 /**
  * @param {Service} service
@@ -96,8 +90,9 @@ export function activemqService(service, isArtemis, isExposed) {
     unmet?.push(...missingConfigs.map((cause) => /** @type {const} */ ({ need: 'login', cause })))
 
   const doubts = [...service.doubts, ...failures, ...gaps, ...missing(LOGIN_FILES), ...(doubt ? [doubt] : [])]
-  const login = users || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined
-  return { name, isJms: true, ports, definitions: [], login, doubts, users, skippedPorts, warnings }
+  const unenforced = unenforcedRules(service, xml, Object.keys(users ?? {}))
+  const login = users || unenforced || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined
+  return { name, isJms: true, ports, definitions: [], login, doubts, unenforced, users, skippedPorts, warnings }
 }
 
 /**

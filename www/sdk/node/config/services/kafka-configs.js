@@ -48,7 +48,7 @@ export function kafkaConfigs(service) {
   const mounted = path ? within(path, () => parseProperties(files.read(path) ?? '')) : []
 
   /** @type {Config[]} */
-  const variables = [...env].map(([name, value]) => [name, value.trim()])
+  const variables = [...env].map(([name, value]) => [name, asProperty(name, value.trim())])
   const named = (/** @type {RegExp} */ pattern) => variables.filter(([name, value]) => value && pattern.test(name))
   return [
     ...variables.flatMap(([name, value]) =>
@@ -63,6 +63,17 @@ export function kafkaConfigs(service) {
     }),
   ]
 }
+
+/**
+ * The images write variables into a properties file as they are, so Kafka reads their backslashes as escapes. That
+ * matters for the names of users.
+ * @param {string} name
+ * @param {string} value
+ */
+const asProperty = (name, value) =>
+  /^KAFKA_.*(SUPER_USERS|PRINCIPAL_MAPPING_RULES)$/.test(name) && value.includes('\\')
+    ? parseProperties(`a.b=${value.replace(/(?<!\\)\n/g, ' ')}`)[0][1]
+    : value
 
 /**
  * The file that a command gives to kafka-server-start, if any.

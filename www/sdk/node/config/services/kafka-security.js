@@ -1,4 +1,5 @@
 // What each listener of a Kafka service asks of its clients, and what of that can't be enforced. access.js decides.
+import { hasAuthorizer } from '../../../base/index.js'
 import { closingGaps } from '../../access.js'
 import { hasLogin, hasTls, itemsOf, listenersOfFile, protocolOf } from '../../ports/kafka/index.js'
 import { checkSecurity } from '../../security/index.js'
@@ -73,10 +74,10 @@ export function demandsOf(broker, changes, flags, warn) {
     }
 
     const clientAuth = hasTls(protocol) ? clientAuthOf(brokerView, listenerConfig, name, hasLogin(protocol)) : 'none'
-    const needsName = isSecured && !hasLogin(protocol) && deniesAnonymous(config)
-    const needsCertificate = clientAuth === 'requested' ? needsName : clientAuth !== 'none'
-    if (needsName && !needsCertificate)
-      unmet.push({ need: 'login', cause: 'only ACLs keep anonymous clients out, and tabmq has none', flag: '--user' })
+    const needsCertificate = clientAuth !== 'requested' && clientAuth !== 'none'
+    // A certificate that a client may leave out only serves to name it.
+    const takesCertificate =
+      needsCertificate || (clientAuth === 'requested' && !hasLogin(protocol) && hasAuthorizer(config))
     if (
       !protocolOf(config, name) &&
       (isSecured || /SASL|SSL|TLS|:\s*(,|$)/i.test(name + config['listener.security.protocol.map']))
@@ -92,7 +93,8 @@ export function demandsOf(broker, changes, flags, warn) {
         hasTls(protocol) && !flags.hasTls
           ? attempt(() => certificateOf(brokerView, warn), 'tls', '--tls-cert')
           : undefined,
-      ca: needsCertificate ? attempt(() => trustedBy(brokerView), 'login') : undefined,
+      ca: takesCertificate ? attempt(() => trustedBy(brokerView), 'login') : undefined,
+      mappingRules: config['ssl.principal.mapping.rules'] || undefined,
       unmet,
     }
   }
@@ -144,12 +146,6 @@ function clientAuthOf({ config, images }, listenerConfig, name, hasSasl) {
   return value.replace(/['"]/g, '').toLowerCase()
 }
 
-/** @param {Broker['config']} config */
-const deniesAnonymous = (config) =>
-  Boolean(config['authorizer.class.name']) &&
-  !/true/i.test(config['allow.everyone.if.no.acl.found']) &&
-  !/User:ANONYMOUS/.test(config['super.users'])
-
 /**
  * Returns at most one reason why the broker may require more security than its listeners show.
  * @param {Broker} broker
@@ -198,7 +194,10 @@ function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [
   return [
     ...(service?.doubts ?? []),
     ...doubts,
-    ...closingGaps(allGaps, { ...setup, isSecured: setup.isSecured || hasSettings || hasSecrets }),
+    ...closingGaps(allGaps, {
+      ...setup,
+      isSecured: setup.isSecured || hasSettings || hasSecrets || hasAuthorizer(config),
+    }),
     ...(hidesSecurity ? [hiddenCause] : []),
   ].slice(0, 1)
 }

@@ -1,6 +1,7 @@
 // Merges the Kafka brokers of the user's compose and properties files into the settings of one cluster.
 import { listenersOfFile } from '../../ports/kafka/index.js'
 import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
+import { AUTHORIZER_CONFIGS } from './kafka-authorizer.js'
 
 /** @typedef {import('../config-file.js').Config} Config */
 /**
@@ -16,6 +17,7 @@ import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
  * @property {(path: string) => Buffer | undefined} bytes like `read`, for a binary file
  * @property {import('../compose/service.js').Service} [service]
  * @property {string[]} [doubts] signs that it needs logins or TLS that its configs don't show
+ * @property {string} [unenforced] why tabmq can't enforce Redpanda's authorization
  * @property {string[]} [gaps] the files that are missing, so that their settings are unknown
  * @property {import('./registry.js').RegistrySettings} [registry] the schema registry that is built into Redpanda
  * @property {Map<number, number[]>} [published] the host's ports for each port of the container
@@ -63,7 +65,8 @@ export function clusterIdIn(brokers, warn) {
 }
 
 /**
- * The configs for `createCluster`. Warns of invalid configs, and of those that differ between brokers.
+ * The configs for `createCluster`, without the authorizer's. Warns of invalid configs, and of those that differ between
+ * brokers.
  * @param {Broker[]} brokers
  * @param {Limits & { overridden: string[] }} cluster
  * @param {Warn} warn
@@ -89,6 +92,7 @@ export function sharedConfigs(brokers, { count, countIs, overridden, refusalOf }
   const toReport = { unknown: [], differing: [], lowered: [] }
   const usable = [...shared].flatMap(([name, [writtenName, value]]) => {
     if (overridden.includes(name) || FOR_LISTENERS.includes(name) || CLUSTER_SETTINGS.test(name)) return []
+    if (AUTHORIZER_CONFIGS.includes(name)) return []
     // A broker has a name if it comes from a compose service.
     if ((hasLogins && SECURITY_CONFIGS.test(name)) || (brokers[0].name && NODE_ID.test(name))) return []
     if (isIdle(writtenName)) return [/** @type {Config} */ ([writtenName, value])]

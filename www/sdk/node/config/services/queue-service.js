@@ -36,6 +36,7 @@ import { isLoopback } from '../../ports/hosts.js'
  *   image
  * @property {Record<string, number>} [limits] the limits of a RabbitMQ service, by the keys of rabbitmq.conf
  * @property {string[]} doubts why tabmq can't check its logins
+ * @property {string} [unenforced] why tabmq can't limit its users as the service would
  * @property {Record<string, string>} [users] the users of an ActiveMQ service. RabbitMQ's are in the definitions
  * @property {FileUser[]} [created] the users that RabbitMQ would create once, and not at each start
  * @property {boolean} [admitsGuest] whether a RabbitMQ service has the user guest with the password guest

@@ -1,6 +1,7 @@
 // Translates Redpanda's flags and files into the equivalent Kafka configs.
+import { AUTHORIZER, STANDARD_AUTHORIZER } from '../../../base/index.js'
 import { protocolWith } from '../../ports/kafka/index.js'
-import { flagValues } from '../compose/shell.js'
+import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { listOf, mappingOf, parseYaml, scalarOf } from '../compose/yaml.js'
 import { isFolder } from '../text-files.js'
 import { placeIn } from './registry.js'
@@ -35,7 +36,7 @@ export const redpandaConfigs = (service) => readRedpanda(service, []).configs
 /**
  * @param {Service} service
  * @param {Service[]} senders whose commands may turn SASL on
- * @returns {{ configs: import('../config-file.js').Config[], doubts: string[], gaps: string[],
+ * @returns {{ configs: import('../config-file.js').Config[], doubts: string[], gaps: string[], unenforced?: string,
  *   registry: import('./registry.js').RegistrySettings }}
  */
 export function readRedpanda(service, senders) {
@@ -137,7 +138,20 @@ export function readRedpanda(service, senders) {
     return `${name}:${protocolWith(login, tls)}`
   })
 
+  const allSettings = `${script} ${JSON.stringify(properties)}`
+  const authorizes = hasAuthorization(allSettings)
+  const superUsers = superUsersOf(properties.superusers, [service, ...senders])
+  const unenforced = /cluster config import/i.test(script)
+    ? "its commands import Redpanda's cluster properties, which may turn authorization on"
+    : authorizes && /mtls_identity/i.test(allSettings)
+      ? "its ACLs are for the names that Redpanda takes from certificates, which tabmq can't tell"
+      : undefined
+
   const configs = {
+    ...(authorizes && {
+      [AUTHORIZER]: STANDARD_AUTHORIZER,
+      'super.users': superUsers.map((user) => `User:${user}`).join(';'),
+    }),
     'node.id': flagValues(words, '--node-id')[0],
     listeners: bound.join(),
     'advertised.listeners': advertised.join(),
@@ -146,9 +160,36 @@ export function readRedpanda(service, senders) {
     ...Object.fromEntries(Object.entries(PROPERTIES).map(([property, name]) => [name, scalarOf(properties[property])])),
   }
 
-  const registrySettings = registryIn(mappingOf(file.schema_registry), words, `${script} ${JSON.stringify(properties)}`)
+  const registrySettings = registryIn(mappingOf(file.schema_registry), words, allSettings)
   const registry = { ...registrySettings, doubts: [...registrySettings.doubts, ...doubts], gaps }
-  return { configs: Object.entries(configs).filter(([, value]) => value), doubts, gaps, registry }
+  return { configs: Object.entries(configs).filter(([, value]) => value), doubts, gaps, unenforced, registry }
+}
+
+/**
+ * `kafka_enable_authorization` decides whether ACLs apply. Without it, `enable_sasl` does.
+ * @param {string} text all settings and commands
+ */
+function hasAuthorization(text) {
+  const values = [...text.matchAll(/kafka_enable_authorization["'=:\s]+(\w*)/gi)].map(([, value]) =>
+    value.toLowerCase(),
+  )
+  const isOff = values.length > 0 && values.every((value) => value === 'false')
+  return !isOff && ASKS_FOR_SASL.test(text)
+}
+
+/**
+ * The names in the property `superusers`, or in the last command that sets it.
+ * @param {unknown} property
+ * @param {Service[]} services
+ */
+function superUsersOf(property, services) {
+  const commands = services.flatMap(({ commands }) => commands.map((words) => words.join(' ')))
+  const set = commands.flatMap((text) => /cluster config set superusers[ =](\[.*?]|\S+)/.exec(text)?.[1] ?? []).at(-1)
+  const names =
+    set === undefined && Array.isArray(property)
+      ? property.map(scalarOf)
+      : (set ?? scalarOf(property)).split(/[\s,'"[\]]+/)
+  return names.filter((name) => name && !name.includes(UNKNOWN) && !name.includes(';'))
 }
 
 /**

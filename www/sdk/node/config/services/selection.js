@@ -64,17 +64,32 @@ export function selectServices(services, profiles, warn) {
     else if (!isActive(service)) skipped.set(service, `only with --compose-profile ${service.profiles[0]}`)
     else if (service.errors.length > 0) throw new Error(`${service.name}: ${service.errors[0]}`)
     if (!isActive(service) || service.replicas === 0) roles.delete(service)
-    else if (service.images.some((image) => HAS_TOOLS.test(image))) {
+    else if (hasTools(service)) {
       for (const error of service.errors) warn(error)
-      for (const path of service.unread.filter((one) => !IMAGE_SCRIPT.test(one)))
-        warn(
-          `ignored the script ${path.replaceAll(UNKNOWN, '…')} of ${service.name}, which is not among its mounted files`,
-        )
+      for (const path of unreadScriptsOf(service))
+        warn(`ignored the script ${path} of ${service.name}, which is not among its mounted files`)
     } else if (roles.get(service) === 'other')
-      for (const path of service.unread.filter((one) => one.startsWith('/') && service.files.locate(one).source))
-        warn(`ignored the script ${path.replaceAll(UNKNOWN, '…')} of ${service.name}, which is missing`)
+      for (const path of unreadScriptsOf(service))
+        warn(`ignored the script ${path} of ${service.name}, which is missing`)
   }
   return { roles, skipped }
+}
+
+/** @param {Service} service */
+const hasTools = ({ images }) => images.some((image) => HAS_TOOLS.test(image))
+
+/**
+ * The scripts that may set a broker up, and that the files don't have. In an image without a broker's tools, only a
+ * mounted script counts.
+ * @param {Service} service
+ * @param {boolean} [usesTools] its commands show that it has such tools
+ */
+export function unreadScriptsOf(service, usesTools = false) {
+  const counts = (/** @type {string} */ path) =>
+    usesTools || hasTools(service)
+      ? !IMAGE_SCRIPT.test(path)
+      : path.startsWith('/') && service.files.locate(path).source
+  return service.unread.filter(counts).map((path) => path.replaceAll(UNKNOWN, '…'))
 }
 
 /**

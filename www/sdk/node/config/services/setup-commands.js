@@ -29,13 +29,16 @@ const PLUGIN =
   /^rabbitmq_(management(_agent)?|shovel(_management)?|(web_)?stomp|(consistent_hash|delayed_message|random|recent_history|jms_topic)_exchange)$/
 const MANAGEMENT_PATH = /\/api\/(queues|exchanges|bindings|vhosts|users|permissions|policies|parameters|definitions)\b/
 
+/** @param {string[]} words */
+export const isPassive = (words) => PASSIVE_COMMANDS.test(words[0])
+
 /**
  * Names a command by its tool and subcommand, such as `rabbitmqctl add_user`. Returns undefined if it changes nothing
  * in a broker.
  * @param {string[]} words
  */
 export function changeOf(words) {
-  if (PASSIVE_COMMANDS.test(words[0])) return undefined
+  if (isPassive(words)) return undefined
   const names = words.map((word) => word.slice(word.lastIndexOf('/') + 1).replace(/\.sh$/, ''))
   if (
     names.includes('curl') &&
@@ -122,8 +125,11 @@ export class SetupCommands {
       [...new Set(some.flatMap((words) => (this.#applied.get(words) === how && changeOf(words)) || []))].join(', ')
     const why = "tabmq can't tell whether the script gets there"
     const ignored = [namesOf(commands), namesOf(inCases).replace(/.$/, `$& (${why})`)].filter(Boolean).join('; ')
-    // Commands that create topics are left out, because another warning names those topics.
-    const others = inCases.filter((words) => !changeOf(words)?.endsWith('create')).concat(assumed.filter(changesAccess))
+    // Commands that create topics are left out, because another warning names those topics. One that adds ACLs is
+    // applied only if it repeats a certain one.
+    const others = inCases
+      .filter((words) => !/(create|kafka-acls --add)$/.test(changeOf(words) ?? ''))
+      .concat(assumed.filter(changesAccess))
     const applied = [namesOf(others, 'all'), namesOf(others, 'some')].filter(Boolean).join(', ')
     return [
       ignored && `ignored these commands of ${name}: ${ignored}`,
@@ -152,4 +158,4 @@ const changesOf = ({ commands, inCases }) => [...commands, ...inCases].filter(ch
 
 /** @param {string[]} words */
 const changesAccess = (words) =>
-  /user|password|permission|import/.test(changeOf(words) ?? '') || /SCRAM-SHA-\d+=/.test(words.join())
+  /user|password|permission|import|acl/.test(changeOf(words) ?? '') || /SCRAM-SHA-\d+=/.test(words.join())

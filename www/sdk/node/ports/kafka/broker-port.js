@@ -34,9 +34,9 @@ export class BrokerPort {
 
   /**
    * @param {string} host the address to listen on
-   * @param {(client: string, reached: string, serverName?: string) => import('../splice.js').PortLike} connect connects
-   *   a client to the broker. client: its address; reached: the address at which it has reached this port; serverName:
-   *   from SNI. Throws if the broker is not running
+   * @param {(client: string, reached: string, socket: import('node:net').Socket) => import('../splice.js').PortLike}
+   *   connect connects a client to the broker. client: its address; reached: the address at which it has reached this
+   *   port. Throws if the broker is not running, or if the client is refused
    * @param {{ accepts?: () => (chunk: Uint8Array) => boolean, security?: Security }} [options]
    *   accepts: makes the `accepts` of a connection (splice.js)
    */
@@ -102,13 +102,13 @@ export class BrokerPort {
   }
 
   /**
-   * @param {import('node:net').Socket & { servername?: string | false }} socket
+   * @param {import('node:net').Socket} socket
    * @param {string} [reached]
    */
   #accept(socket, reached = plain(socket.localAddress)) {
     let broker
     try {
-      broker = this.#connect(`/${plain(socket.remoteAddress)}`, reached, socket.servername || undefined)
+      broker = this.#connect(`/${plain(socket.remoteAddress)}`, reached, socket)
     } catch {
       socket.destroy()
       return

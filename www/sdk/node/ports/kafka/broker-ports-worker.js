@@ -3,6 +3,7 @@
 import { workerData } from 'node:worker_threads'
 import { CertificateNames } from './certificate-names.js'
 import { BrokerPort } from './broker-port.js'
+import { clientNames } from './client-names.js'
 import { serveCalls } from '../ports-calls.js'
 import { Security } from '../../security/index.js'
 
@@ -14,6 +15,7 @@ import { Security } from '../../security/index.js'
  * @property {import('../../security/options.js').Tls[]} certificates
  * @property {boolean} mustLogIn
  * @property {boolean} [mayLogIn]
+ * @property {boolean} namesClients the authorizer knows a client by its certificate
  * @property {string[]} configuredHosts
  */
 
@@ -35,16 +37,19 @@ const acceptors = new Map()
  * @param {number} id
  */
 function newBrokerPort(listener, id) {
-  const { host, certificates, mustLogIn, mayLogIn, configuredHosts } = listeners[listener]
+  const { host, certificates, mustLogIn, mayLogIn, namesClients, configuredHosts } = listeners[listener]
   const tls = certificates.at(id - 1) ?? certificates.at(-1)
   const names = tls && new CertificateNames(tls.cert)
+  const userOf = namesClients && tls?.ca ? clientNames(tls.mappingRules) : undefined
   /** @type {ConstructorParameters<typeof BrokerPort>[1]} */
-  function connect(client, address, serverName) {
+  function connect(client, address, socket) {
+    const tlsSocket = /** @type {import('node:tls').TLSSocket} */ (socket)
     const acceptor = acceptors.get(id)
     if (!acceptor) throw new Error(`Broker ${id} is not running`)
-    const reached = names ? names.hostFor(address, serverName, configuredHosts) : address
+    const reached = names ? names.hostFor(address, tlsSocket.servername || undefined, configuredHosts) : address
+    const user = userOf?.(tlsSocket)
     const { port1, port2: end } = new MessageChannel()
-    acceptor.postMessage({ end, host: client, reached, listener, mustLogIn, mayLogIn }, [end])
+    acceptor.postMessage({ end, host: client, reached, listener, mustLogIn, mayLogIn, user }, [end])
     return port1
   }
   return new BrokerPort(host, connect, { security: new Security({ tls }) })

@@ -19,6 +19,7 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  * @property {boolean} [usersAreFromFiles] the users are then only for the listeners that have SASL
  * @property {boolean} [tlsIsFromFiles] the certificate is then only for the listeners that have SSL
  * @property {boolean} [queuesHaveLogin] a listener without a login must then not show their topics
+ * @property {string} [unenforced] why tabmq can't enforce the authorization of the files and flags
  * @property {boolean} [insecure] the value of `--insecure-ports`
  * @property {(row: ReturnType<typeof import('./listeners.js').rowOf>) => void} [report] is called for each listener
  * @property {(backend: import('../../../net/listeners.js').ListenerBackend,

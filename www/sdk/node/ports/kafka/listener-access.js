@@ -19,6 +19,7 @@ import { hasLogin, hasTls, protocolWith } from './protocols.js'
  * @property {import('../../config/services/kafka-users.js').User[]} [users]
  * @property {Tls} [tls]
  * @property {string} [ca] that client certificates are checked against
+ * @property {string} [mappingRules] that turn a certificate's name into a user's
  * @property {string[]} [addresses] at which a compose file publishes it
  * @property {UnmetRequirement[]} unmet
  */
@@ -59,7 +60,7 @@ export function listenerAccess(
   name,
   byBroker,
   { getsUsers, getsTls, isPrivate, isBesideSasl },
-  { host, users, tls, command },
+  { host, users, tls, command, hasAuthorizer },
 ) {
   const [{ protocol }] = byBroker
   const hasGivenUsers = Boolean(users) && !command?.usersAreFromFiles
@@ -91,8 +92,10 @@ export function listenerAccess(
   const access = accessByBroker.find((one) => isLoopback(one.host)) ?? accessByBroker[0]
 
   const isWaived = unmet.some(({ need }) => need === 'login')
-  const certificates = byBroker.flatMap(({ tls: certificate = tls, ca }) =>
-    certificate ? { ...certificate, ca: isWaived ? undefined : ca } : [],
+  const certificates = byBroker.flatMap(({ tls: certificate = tls, ca, needsCertificate, mappingRules }) =>
+    certificate
+      ? { ...certificate, ca: isWaived ? undefined : ca, isCertificateOptional: !needsCertificate, mappingRules }
+      : [],
   )
   return {
     isOpen: access.isOpen,
@@ -102,7 +105,9 @@ export function listenerAccess(
     users: byBroker.flatMap((one) => one.users ?? []),
     certificates: access.tls ? certificates : [],
     warning:
-      access.warning ??
+      (access.isOpen && isWaived && hasAuthorizer
+        ? `${access.warning}. ACLs still apply, and its clients are User:ANONYMOUS. To lift them, add --unset-config authorizer.class.name`
+        : access.warning) ??
       (isBypass && !isLoopback(host)
         ? `listener ${name} has no SASL login, so it listens only on 127.0.0.1`
         : undefined),

@@ -15,7 +15,8 @@ import { hasLogin, hasTls } from './protocols.js'
 
 /**
  * What holds for all listeners. ids: of the brokers.
- * @typedef {import('../../security/options.js').SecurityOptions & { host: string, ids: number[] }} ListenContext
+ * @typedef {import('../../security/options.js').SecurityOptions & { host: string, ids: number[],
+ *   hasAuthorizer?: boolean }} ListenContext
  */
 
 /** All Kafka listeners of one cluster, with their ports. */
@@ -46,6 +47,7 @@ export class Listeners {
       certificates: certificatesOf(listener, context),
       mayLogIn: listener.mayLogIn,
       mustLogIn: hasLogin(listener.protocol),
+      namesClients: Boolean(context.hasAuthorizer) && !hasLogin(listener.protocol),
       configuredHosts: context.ids.flatMap((id) => listener.configuredOf?.(id)?.host?.toLowerCase() ?? []),
     }))
     this.#brokerPorts = new BrokerPorts(served)
@@ -132,7 +134,7 @@ export const rowOf = ({ name, isOpen = true, host, protocol, certificates = [] }
   ports,
   login: hasLogin(protocol),
   tls: hasTls(protocol),
-  clientCertificate: certificates.some(({ ca }) => ca),
+  clientCertificate: certificates.some(({ ca, isCertificateOptional }) => ca && !isCertificateOptional),
 })
 
 /** @typedef {[id: number, port: number][]} Ports */

@@ -1,15 +1,44 @@
 // Decides which listeners a call of `listen` opens. It opens nothing, so the command can ask before it has a cluster.
+import { AUTHORIZER, STANDARD_AUTHORIZER } from '../../../base/index.js'
+import { accessTo, unmetRules } from '../../access.js'
+import { unenforcedIn } from '../../config/authorization.js'
 import { configuredListeners } from './configured-listeners.js'
 import { withinFile } from './listener-access.js'
 import { givenListeners } from './listener-option.js'
 
+/** @typedef {import('./configured-listeners.js').Options & { listeners?: object[] }} Options */
+
 /**
  * Throws TabmqOptionError.
  * @param {Record<string, unknown>} config the configs of all brokers
- * @param {import('./configured-listeners.js').Options & { listeners?: object[] }} options
+ * @param {Options} options
  * @returns {ReturnType<typeof configuredListeners>}
  */
-export const plannedListeners = (config, { listeners, ...options }) =>
+export function plannedListeners(config, options) {
+  const { command, hasAuthorizer } = options
+  // The authorizer may be one that a data folder has kept from an earlier start.
+  const configs = hasAuthorizer ? [config, ...(command?.services ?? []).map((service) => service.config)] : []
+  const unmet = unmetRules(
+    command?.unenforced ??
+      configs.map((one) => unenforcedIn({ [AUTHORIZER]: STANDARD_AUTHORIZER, ...one })).find(Boolean),
+  )
+  if (unmet.length === 0) return listenersFor(config, options)
+
+  const exposure = { host: options.host, insecure: command?.insecure, isProgram: !command }
+  const accessOf = (/** @type {string} */ name) => accessTo({ name: `listener ${name}`, unmet }, exposure)
+  const { isOpen, host } = accessOf('')
+  const { listeners, warnings } = listenersFor(config, { ...options, host })
+  return isOpen
+    ? { listeners, warnings: [...warnings, ...listeners.map(({ name }) => String(accessOf(name).warning))] }
+    : { listeners: listeners.map((one) => ({ ...one, isOpen, warning: accessOf(one.name).warning })), warnings }
+}
+
+/**
+ * @param {Record<string, unknown>} config
+ * @param {Options} options
+ * @returns {ReturnType<typeof configuredListeners>}
+ */
+const listenersFor = (config, { listeners, ...options }) =>
   listeners
     ? { listeners: givenListeners(listeners, options).map((one) => withinFile(one, options)), warnings: [] }
     : configuredListeners(config, options)

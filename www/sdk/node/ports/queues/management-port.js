@@ -16,7 +16,7 @@ const API_POINTER =
   'This is the RabbitMQ-compatible management API of tabmq. Begin with /api/overview. Unless you have set users, log in as guest with the password guest.'
 const INSPECTOR_POINTER = 'Open this address in a browser to inspect the queues.'
 const NO_INSPECTOR =
-  'The inspector needs brokers that run in this process. With tabmq attach, use the tab that runs the cluster. With --journal, there is only the API. If the Kafka of a compose file has a login, use --ui.'
+  'The inspector needs brokers that run in this process. With tabmq attach, use the tab that runs the cluster. With --journal, there is only the API. If Kafka has an authorizer, or a login from a compose file, use --ui or cluster.ui().'
 /**
  * What RabbitMQ serves beside its API, by the first part of the path.
  * @type {Map<string, string>}

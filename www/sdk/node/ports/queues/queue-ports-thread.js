@@ -3,6 +3,7 @@
 import { MessageChannel } from 'node:worker_threads'
 import { linkOf } from '../../../amqp/index.js'
 import { HOST_PREFIX } from '../../../cluster/index.js'
+import { hasAuthorizer } from '../../../base/index.js'
 import { followAcceptors } from '../acceptors.js'
 import { inspectorLinkOf } from '../page/pages.js'
 import { PortsThread } from '../ports-thread.js'
@@ -75,9 +76,10 @@ export async function openQueuePortsInThread(cluster, backend, starting) {
 
   link.accessChanged = follow
   follow()
-  const { pages, folder } = inspectorLinkOf(cluster)
+  // The inspector is not checked by the authorizer, and the queues' administrators are not Kafka's super users.
+  const inspector = hasAuthorizer(backend.runningConfig()) ? undefined : inspectorLinkOf(cluster)
   try {
-    return { urls: (await thread.call('open', options, pages, folder)) ?? {}, close }
+    return { urls: (await thread.call('open', options, inspector?.pages, inspector?.folder)) ?? {}, close }
   } catch (error) {
     await close()
     throw error

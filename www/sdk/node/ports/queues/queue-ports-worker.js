@@ -11,11 +11,11 @@ const calls = {
   /**
    * Resolves with the URLs.
    * @param {Parameters<typeof openQueuePorts>[1]} options
-   * @param {import('node:worker_threads').MessagePort} pages
-   * @param {string} folder both for the inspector
+   * @param {import('node:worker_threads').MessagePort} [pages]
+   * @param {string} [folder] both for the inspector, if there is one
    */
   async open(options, pages, folder) {
-    ports = await openQueuePorts(server, options, { pages, folder })
+    ports = await openQueuePorts(server, options, pages && { pages, folder: String(folder) })
     return ports.urls
   },
   /** Stops listening at once. */

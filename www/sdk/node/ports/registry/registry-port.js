@@ -1,8 +1,8 @@
 // The HTTP port of the schema registry. It decides who gets in, and the registry answers.
-import { addressOf } from '../../../base/index.js'
+import { ANONYMOUS, SCHEMAS_TOPIC, addressOf } from '../../../base/index.js'
 import { decodeText } from '../../../text.js'
 import { Security } from '../../security/index.js'
-import { Servers } from '../bind.js'
+import { Servers, plain } from '../bind.js'
 import { EVERYWHERE, admitsHost, originOf, refusalReason } from '../hosts.js'
 import { bodyOf, limitedServer, loginOf } from '../http.js'
 import { hostInUrl } from '../kafka/index.js'
@@ -34,15 +34,25 @@ const PREFLIGHT = {
  * @property {string[]} [origins]
  * @property {import('../../security/options.js').Tls} [tls]
  */
+/**
+ * @typedef {object} Guard
+ * @property {(login: import('../http.js').Login) => boolean | Promise<boolean | undefined>} [admits] undefined if it
+ *   can't tell now. Without it, nobody has to log in
+ * @property {boolean} [isLoginOptional] a request without a login is anonymous
+ * @property {import('./schema-rights.js').MissingRight} [missingRight] asks Kafka's authorizer
+ */
 
 /**
  * Rejects with a TabmqListenError that has its `option`.
  * @param {Serve} serve
  * @param {ListenOptions} options
- * @param {(login: import('../http.js').Login) => boolean | Promise<boolean | undefined>} [admits] undefined if it
- *   can't tell now. Without it, nobody has to log in
+ * @param {Guard} [guard]
  */
-export async function openRegistryPort(serve, { host, port, origins = [], tls }, admits) {
+export async function openRegistryPort(
+  serve,
+  { host, port, origins = [], tls },
+  { admits, isLoginOptional, missingRight } = {},
+) {
   const sites = origins.map(originOf)
   const cachedRefusalReason = cachedBriefly((key) => {
     const [name, origin] = key.split('\n')
@@ -60,13 +70,22 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
   async function answer(request) {
     const { method = '', url = '', headers } = request
     if (method === 'OPTIONS') return { status: 200, body: '', headers: PREFLIGHT }
-    const verdict = !admits || (await isAdmitted(headers.authorization ?? ''))
+    const { authorization = '' } = headers
+    const isAnonymous = !admits || (isLoginOptional && authorization === '')
+    const verdict = isAnonymous || (await isAdmitted(authorization))
     if (verdict === undefined) return refusal(503, 'No broker could check this login.')
     if (!verdict)
       return {
         ...refusal(401, 'Unauthorized. Log in with basic authentication.'),
         headers: { 'www-authenticate': 'Basic realm="tabmq"' },
       }
+    if (missingRight) {
+      const user = isAnonymous ? ANONYMOUS : String(loginOf(authorization)?.user)
+      const missing = await missingRight(user, plain(request.socket.remoteAddress), method, url)
+      if (missing === undefined) return refusal(503, 'No broker could check the ACLs.')
+      if (missing)
+        return refusal(403, `Forbidden: User:${user} needs an ACL for ${missing} on the topic ${SCHEMAS_TOPIC}.`)
+    }
     if (method === 'GET' || method === 'HEAD') return serve('GET', url, '')
     let bytes
     let body

@@ -1,7 +1,7 @@
 // The schema registry's port of `listen`. A thread of its own has the port and the registry (registry-worker.js).
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { SCHEMAS_TOPIC, TabmqStartError } from '../../../base/index.js'
+import { SCHEMAS_TOPIC, TabmqStartError, hasAuthorizer } from '../../../base/index.js'
 import { followAcceptors } from '../acceptors.js'
 import { packageFolder } from '../page/site.js'
 import { PortsThread } from '../ports-thread.js'
@@ -34,7 +34,7 @@ export async function openRegistryPortInThread(backend, options) {
     thread.end()
   }
   try {
-    return { url: await thread.call('open', options, deletions), close }
+    return { url: await thread.call('open', options, deletions, hasAuthorizer(backend.runningConfig())), close }
   } catch (error) {
     close()
     throw error

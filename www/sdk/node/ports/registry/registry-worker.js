@@ -5,6 +5,7 @@ import { importRegistry } from '../../../platform/index.js'
 import { isAmong } from '../http.js'
 import { serveCalls } from '../ports-calls.js'
 import { openRegistryPort } from './registry-port.js'
+import { schemaRights } from './schema-rights.js'
 
 /**
  * The acceptors, by the broker's id.
@@ -32,12 +33,16 @@ const calls = {
    * Resolves with the URL.
    * @param {import('./registry-port.js').ListenOptions & import('../../security/options.js').SecurityOptions} options
    * @param {Int32Array} deletions counts the deletions of the registry's topic
+   * @param {boolean} hasAuthorizer
    */
-  async open({ users, ...place }, deletions) {
+  async open({ users, ...place }, deletions, hasAuthorizer) {
     const brokers = [...acceptors.keys()].map((id) => `${HOST_PREFIX}${id}:${PORT}`)
     const kafka = await connectKafka({ brokers, ...{ route } })
     const registry = await (await importRegistry()).openRegistry(kafka, { _changes: () => Atomics.load(deletions, 0) })
-    port = await openRegistryPort(registry._request.bind(registry), place, users && ((login) => isAmong(users, login)))
+    port = await openRegistryPort(registry._request.bind(registry), place, {
+      admits: users && ((login) => isAmong(users, login)),
+      missingRight: hasAuthorizer ? schemaRights(acceptors) : undefined,
+    })
     return port.url
   },
   close: () => port?.close(),

@@ -1,0 +1,245 @@
+// What tabmq reads of a file's access rules: the authorizer's configs, the ACLs of its scripts, and clients' names.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { queueAccess } from '../../../../www/sdk/node/access.js'
+import { principalMapping } from '../../../../www/sdk/node/ports/kafka/principal-mapping.js'
+import { kafka } from '../../../support/compose/projects.mjs'
+import { planned, withServices } from './tools.mjs'
+
+const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+const ON = { KAFKA_AUTHORIZER_CLASS_NAME: STANDARD }
+const TYPES = ['', '', 'Topic', 'Group', 'Cluster', 'Id', 'Token', 'User']
+const OPERATIONS =
+  '  All Read Write Create Delete Alter Describe ClusterAction DescribeConfigs AlterConfigs IdempotentWrite CreateTokens'
+const ADD = 'kafka-acls.sh --bootstrap-server k:9092 --command-config hunter2 --add'
+
+const k = (environment, more) => kafka(environment, { ports: ['9092'], ...more })
+const textOf = (acl) =>
+  [
+    `${acl.permissionType === 3 ? '+' : '-'}${acl.principal}${acl.host === '*' ? '' : `@${acl.host}`}`,
+    OPERATIONS.split(' ')[acl.operation],
+    `${TYPES[acl.resourceType]}:${acl.resourceName}${acl.resourcePatternType === 4 ? '…' : ''}`,
+  ].join(' ')
+
+/** @param {import('node:test').TestContext} t */
+function withScript(t, script, broker = k(ON)) {
+  const init = { image: 'apache/kafka', volumes: ['./init.sh:/init.sh'], command: 'sh /init.sh' }
+  const { acls, warnings } = withServices(t, { k: broker, init }, { 'init.sh': script })
+  return { acls: acls.map(textOf).join(', '), warnings }
+}
+
+test('the flags of kafka-acls give the ACLs that the tool would add', (t) => {
+  const a = '--allow-principal User:a'
+  for (const [flags, acls] of [
+    [`${a} --topic t`, '+User:a All Topic:t'],
+    [
+      `${a} --operation read --operation DESCRIBECONFIGS --group g`,
+      '+User:a Read Group:g, +User:a DescribeConfigs Group:g',
+    ],
+    [`${a} --producer --topic t`, '+User:a Write Topic:t, +User:a Describe Topic:t, +User:a Create Topic:t'],
+    [`${a} --consumer --topic t --group '*'`, '+User:a Read Topic:t, +User:a Describe Topic:t, +User:a Read Group:*'],
+    [
+      `${a} --producer --idempotent --topic t --transactional-id x --resource-pattern-type PREFIXED`,
+      '+User:a Write Topic:t…, +User:a Describe Topic:t…, +User:a Create Topic:t…, +User:a Write Id:x…, +User:a Describe Id:x…, +User:a IdempotentWrite Cluster:kafka-cluster',
+    ],
+    [`${a} --cluster kafka-cluster --operation Alter Describe`, '+User:a Alter Cluster:kafka-cluster'],
+    [`${a} --cluster --topic t --resource-pattern-type prefixed`, '+User:a All Topic:t…'],
+    [`${a} --user-principal User:b --operation CreateTokens`, '+User:a CreateTokens User:User:b'],
+    [
+      `${a} --allow-host 10.0.0.0/8 --allow-host ::1 --deny-principal 'User:CN=b,O=c d' --deny-host 10.0.0.1 --topic t`,
+      '+User:a@10.0.0.0/8 All Topic:t, +User:a@::1 All Topic:t, -User:CN=b,O=c d@10.0.0.1 All Topic:t',
+    ],
+    ['--allow-p=User:a --op=Read --top t -topic=u --force', '+User:a Read Topic:t, +User:a Read Topic:u'],
+  ])
+    assert.deepEqual(withScript(t, `${ADD} ${flags}`), { acls, warnings: [] }, flags)
+
+  const loop = `for u in a b a; do kafka-acls --bootstrap-server $(hostname):9092 --ad --allow-principal User:$u --group $u; done`
+  assert.deepEqual(withScript(t, `until kafka-acls --list; do sleep 1; done; echo ${ADD}; ${loop}`), {
+    acls: '+User:a All Group:a, +User:b All Group:b',
+    warnings: [],
+  })
+})
+
+test('a command that is not applied is named with its ACLs', (t) => {
+  const line = `${ADD} --allow-principal User:a --topic t`
+  for (const [script, warning] of /** @type {[string, RegExp][]} */ ([
+    [
+      line.replace('--add', '--remove'),
+      /it removes ACLs. These ACLs may be left over: --allow-principal User:a --topic t$/,
+    ],
+    [
+      `if curl -s vault; then ${line}; fi`,
+      /gets there. These ACLs may be missing: --allow-principal User:a --topic t$/,
+    ],
+    [`${line} --deny-principal User:$(whoami)`, /would tell a value.*--deny-principal User:…$/],
+    [`${line} $(cat /more)`, /would tell all its flags/],
+    [`${line} --allow User:b`, /ambiguous/],
+    [`${line} --operation Read,Write`, /no operation 'Read,Write'/],
+    [`${line} --operation Write --group g`, /does not apply to --group/],
+    [`${line} --producer --deny-principal User:b`, /a role takes neither/],
+    [`${line} --consumer`, /needs --group/],
+    [`${line} --resource-pattern-type match`, /neither literal nor prefixed/],
+    [`${line} --allow-host 10.0.0.0/33`, /invalid range/],
+    [`${line} --allow-principal b`, /not TYPE:NAME/],
+    [`${line} --group ''`, /name is empty/],
+    [`${line} --group`, /--group has no value/],
+    [`${ADD} --topic t`, /lacks a principal/],
+    [
+      `${ADD}${Array.from({ length: 320 }, (_, at) => ` --topic ${at} --allow-principal U:${at}`).join('')}`,
+      /more than 100000/,
+    ],
+    ['/scripts/acls.sh', /any ACLs that init adds in \/scripts\/acls.sh are missing/],
+    ['f() { f; f; }; f', /can't read all commands of init, so any ACLs/],
+  ])) {
+    const { acls, warnings } = withScript(t, script)
+    assert.equal(acls, '', script)
+    assert.ok(
+      warnings.some((one) => warning.test(one)),
+      `${script}: ${warnings}`,
+    )
+    assert.doesNotMatch(warnings.join(), /hunter2/)
+  }
+  assert.deepEqual(withScript(t, line, k({})), {
+    acls: '',
+    warnings: ['ignored these commands of init: kafka-acls --add'],
+  })
+})
+
+test('the ACLs for a cluster that does not start are left out', (t) => {
+  const secured = (user) =>
+    k({ ...ON, KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092', KAFKA_SASL_JAAS_CONFIG: `M required user_${user}="p";` })
+  const add = (host) => ({
+    image: 'tools',
+    command: `kafka-acls --bootstrap-server=${host}:9092 --add --allow-principal User:a --topic ${host}`,
+  })
+  const { acls } = withServices(t, { one: secured('a'), two: secured('b'), x: add('one'), y: add('two') })
+  assert.deepEqual(acls.map(textOf), ['+User:a All Topic:one'])
+})
+
+test("the authorizer's configs come from any file, and brokers that disagree get the strictest", (t) => {
+  const all = {
+    'authorizer.class.name': STANDARD,
+    'super.users': 'User:a;User:CN=b\\,c',
+    'allow.everyone.if.no.acl.found': 'true',
+  }
+  const bitnami = {
+    KAFKA_CFG_AUTHORIZER_CLASS_NAME: STANDARD,
+    KAFKA_CFG_SUPER_USERS: 'User:a; User:CN=b\\\\,c;',
+    KAFKA_CFG_ALLOW_EVERYONE_IF_NO_ACL_FOUND: true,
+  }
+  const properties = Object.entries(all).map((pair) => pair.join(' = ').replace('\\', '\\\\'))
+  for (const plan of [
+    withServices(t, { k: k(bitnami, { image: 'bitnami/kafka' }) }),
+    planned(t, { 'server.properties': properties.join('\n') }),
+  ])
+    assert.deepEqual([plan.config, plan.warnings, plan.unenforced], [all, [], undefined])
+
+  const lax = { ...ON, KAFKA_SUPER_USERS: 'User:a;User:b', KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' }
+  const mixed = withServices(t, { open: k({}), lax: k(lax), strict: k({ ...ON, KAFKA_SUPER_USERS: 'User:b' }) })
+  assert.deepEqual(Object.values(mixed.config), [STANDARD, 'User:b', 'false'])
+  assert.match(mixed.warnings.join(), /differ in their access rules/)
+
+  const quoted = withServices(t, { k: k(Object.entries(lax).map(([name, value]) => `${name}="${value}"`)) })
+  assert.deepEqual([quoted.unenforced, quoted.config['allow.everyone.if.no.acl.found']], [undefined, 'false'])
+  assert.match(quoted.warnings.join(), /the quotes in super.users are part of its value/)
+})
+
+test("Kafka's authorization is reported if tabmq can't enforce it", (t) => {
+  const start = (script) => ({ command: ['sh', '-c', `${script}; /etc/kafka/docker/run`] })
+  const builder = { KAFKA_LISTENER_NAME_A_PRINCIPAL_BUILDER_CLASS: 'com.Names' }
+  for (const [cause, service] of /** @type {[RegExp, object][]} */ ([
+    [/authorizer com.Opa$/, k({ KAFKA_AUTHORIZER_CLASS_NAME: 'com.Opa' })],
+    [/com.Opa$/, k({}, { command: 'kafka-server-start.sh a.properties --override authorizer.class.name=com.Opa' })],
+    [/com.Names/, k({ ...ON, ...builder })],
+    [/mapping.rules .*\\p/, k({ ...ON, KAFKA_SSL_PRINCIPAL_MAPPING_RULES: 'RULE:(\\\\p{L}+)/$$1/' })],
+    [
+      /set authorizer.class.name in server.properties/,
+      k({}, start(`echo authorizer.class.name=${STANDARD} >> server.properties`)),
+    ],
+    [/set super.users in KAFKA_SUPER_USERS/, k(ON, start('export KAFKA_SUPER_USERS=User:$$(whoami)'))],
+    [/^undefined$/, k(builder)],
+    [/^undefined$/, k(ON, start(`export KAFKA_AUTHORIZER_CLASS_NAME=${STANDARD}`))],
+  ]))
+    assert.match(String(withServices(t, { service }).unenforced), cause)
+  const overridden = { overrides: [['authorizer.class.name', STANDARD]] }
+  assert.equal(
+    withServices(t, { k: k({ KAFKA_AUTHORIZER_CLASS_NAME: 'com.Opa' }) }, {}, overridden).unenforced,
+    undefined,
+  )
+})
+
+test("Redpanda's authorization becomes Kafka's", (t) => {
+  const redpanda = (flags) => ({ image: 'redpandadata/redpanda', ports: ['9092'], command: `redpanda start ${flags}` })
+  const configOf = (flags, command = 'true') =>
+    withServices(t, { r: redpanda(flags), init: { image: 'tools', command } }).config
+  const on = "--set enable_sasl=true --set redpanda.superusers=['a','b']"
+  assert.deepEqual(configOf(on), { 'authorizer.class.name': STANDARD, 'super.users': 'User:a;User:b' })
+  assert.equal(configOf(on, `rpk cluster config set superusers '["c", "d"]'`)['super.users'], 'User:c;User:d')
+  assert.deepEqual(configOf(`${on} --set kafka_enable_authorization=false`), {})
+  assert.match(
+    withServices(t, { r: redpanda(`${on} --kafka-addr 'a://:9092|mtls_identity'`) }).unenforced,
+    /certificates/,
+  )
+
+  const create = 'rpk security acl create -X user=a -X pass=hunter2 --allow-principal c --topic t'
+  const { acls, warnings } = withScript(
+    t,
+    `${create} --operation read,describe_configs; ${create} --allow-role r`,
+    redpanda(on),
+  )
+  assert.equal(acls, '+User:c Read Topic:t, +User:c DescribeConfigs Topic:t')
+  assert.match(warnings.join(), /a role's. These ACLs may be missing: --allow-principal c --topic t(,|$)/)
+})
+
+test("ActiveMQ's rules keep its ports closed in spite of --user, unless they refuse nothing", (t) => {
+  const types =
+    'send consume browse createAddress deleteAddress createDurableQueue deleteDurableQueue createNonDurableQueue deleteNonDurableQueue'
+  const setting = (match, roles) =>
+    `<security-setting match="${match}">${types.replace(/\w+/g, `<permission type="$&" roles="${roles}"/>`)}</security-setting>`
+  const artemis = (...settings) => `<core><security-settings>${settings.join('')}</security-settings></core>`
+  for (const [isClosed, xml, roles = ''] of /** @type {[boolean, string, string?][]} */ ([
+    [true, '<broker><plugins><authorizationPlugin><map/></authorizationPlugin></plugins></broker>'],
+    [true, artemis(setting('#', 'amq'), setting('pay.#', 'bosses'))],
+    [true, artemis(setting('#', 'amq')), 'amq = other\nreaders = jo'],
+    [false, artemis(setting('#', 'amq'))],
+    [false, artemis(setting('#', 'amq, team')), 'team = other, jo'],
+  ])) {
+    const service = {
+      image: 'apache/activemq-artemis',
+      ports: ['61616'],
+      environment: { ARTEMIS_USER: 'jo', ARTEMIS_PASSWORD: 'p' },
+      volumes: ['./xml:/etc/broker.xml', './roles:/etc/artemis-roles.properties'],
+    }
+    const plan = withServices(t, { service }, { xml, roles }, { hasUsers: true })
+    const [own] = plan.queueServices
+    const decided = (flags) => {
+      const access = queueAccess(plan, { host: '0.0.0.0', ...flags })
+      return [access.port(own, own.ports[0], 'openwire'), access.port(undefined, {}, 'amqp')]
+    }
+    for (const { isOpen, warning } of [...decided({}), ...decided({ users: { a: 'b' } })]) {
+      assert.equal(isOpen, !isClosed, xml)
+      if (isClosed) assert.match(warning, /can't enforce .*\. Use --insecure-ports to open it without its access rules/)
+    }
+    for (const { isOpen, host, users } of isClosed ? decided({ insecure: true }) : [])
+      assert.deepEqual([isOpen, host, users], [true, '127.0.0.1', { jo: 'p' }])
+  }
+})
+
+test("mapping rules give Kafka's names, or are refused", () => {
+  const rules = String.raw`RULE:^CN=([\w-.]+),OU=Apps(,.*)?$/$1/, RULE:^CN=(.*?),\s?OU=(a\/b|c),.*/$1\$$2/U,,RULE:.*[Cc][Nn]=(\d+)/n$1/L`
+  const names = ['CN=a-b.c,OU=Apps,O=x', 'CN=ann,OU=a/b,O=x', 'O=x,cn=7', 'CN=7,O=x']
+  assert.deepEqual(names.map(principalMapping(rules)), ['a-b.c', 'ANN$A/B', 'n7', undefined])
+  assert.equal(principalMapping(`${rules},DEFAULT`)(names[3]), names[3])
+  for (const rule of [
+    '(?i)a/b/',
+    'a*+/b/',
+    '[a[b]]/c/',
+    '[a&&b]/c/',
+    '\\Qa\\E/b/',
+    '(?:(a)|b)+/$1/',
+    '(a)/$2/',
+    'a)(b/c/',
+    'a/b',
+  ])
+    assert.throws(() => principalMapping(`RULE:${rule}`), /pattern|replacement/, rule)
+})

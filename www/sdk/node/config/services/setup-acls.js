@@ -1,0 +1,90 @@
+// The ACLs that the commands of a compose file add, and warnings about those that tabmq may have missed.
+import { ACLS_MAX } from '../../../base/index.js'
+import { UNKNOWN } from '../compose/shell.js'
+import { kafkaAcls, kafkaAclsFlags } from './kafka-acls.js'
+import { rpkAclFlags, rpkAcls } from './rpk-acls.js'
+import { unreadScriptsOf } from './selection.js'
+import { isPassive } from './setup-commands.js'
+
+/** @typedef {import('../compose/service.js').Service} Service */
+/** @typedef {import('./acl-rules.js').AclEntry} AclEntry */
+/** @typedef {import('./acl-rules.js').AclFlags} AclFlags */
+
+/** The most commands that get a warning of their own. */
+const WARNINGS_MAX = 20
+const TOOLS = [
+  { flagsOf: kafkaAclsFlags, aclsOf: kafkaAcls },
+  { flagsOf: rpkAclFlags, aclsOf: rpkAcls },
+]
+
+/**
+ * Applies only the commands that are sure to run, since a guess could grant a right that production lacks.
+ * @param {Service[]} services
+ * @param {{ setup: import('./setup-commands.js').SetupCommands, foreign: Service[] }} context `foreign`: the brokers of
+ *   clusters that don't start
+ * @param {import('./kafka.js').Warn} warn
+ * @returns {AclEntry[]}
+ */
+export function setupAcls(services, { setup, foreign }, warn) {
+  /** @type {Map<string, AclEntry>} */
+  const acls = new Map()
+  /** @type {Set<string>} */
+  const skipped = new Set()
+  const foreignHosts = new Set(foreign.flatMap(({ hosts }) => hosts))
+  let total = 0
+
+  for (const service of services.filter((one) => !foreign.includes(one))) {
+    const certain = new Set(service.commands.map(String))
+    const calls = [...service.commands, ...service.inCases].flatMap(callsIn)
+    for (const { words, flags, problem, aclsOf } of calls) {
+      if (words.some((word) => word.split(/[=,]/).some((part) => foreignHosts.has(/^(.*):\d+$/.exec(part)?.[1] ?? ''))))
+        continue
+      try {
+        if (flags.has('remove')) throw new Error('it removes ACLs')
+        if (!certain.has(String(words))) throw new Error("tabmq can't tell whether the script gets there")
+        if (problem) throw new Error(problem)
+        if ([...flags.values()].join().includes(UNKNOWN)) throw new Error('only running the script would tell a value')
+        const added = total > ACLS_MAX ? [] : aclsOf(flags)
+        if ((total += added.length) > ACLS_MAX) throw new Error(`the commands add more than ${ACLS_MAX} ACLs`)
+        for (const acl of added) acls.set(JSON.stringify(acl), acl)
+        setup.mark(words)
+      } catch (error) {
+        const effect = flags.has('remove') ? 'may be left over' : 'may be missing'
+        skipped.add(
+          `ignored a command of ${service.name}, because ${error.message}. These ACLs ${effect}: ${textOf(flags)}`,
+        )
+        setup.mark(words, 'none')
+      }
+    }
+
+    const unread = unreadScriptsOf(service, calls.length > 0)
+    if (unread.length > 0)
+      warn(`any ACLs that ${service.name} adds in ${unread.join(', ')} are missing, because tabmq can't read that`)
+    if (service.isCut || (service.errors.length > 0 && (calls.length > 0 || service.commands.length === 0)))
+      warn(`tabmq can't read all commands of ${service.name}, so any ACLs that the others add are missing`)
+  }
+
+  for (const sentence of [...skipped].slice(0, WARNINGS_MAX)) warn(sentence)
+  if (skipped.size > WARNINGS_MAX) warn(`ignored ${skipped.size - WARNINGS_MAX} more commands that change ACLs`)
+  return [...acls.values()]
+}
+
+/** @param {string[]} words */
+function callsIn(words) {
+  if (words.length === 0 || isPassive(words)) return []
+  return TOOLS.flatMap(({ flagsOf, aclsOf }) => {
+    const call = flagsOf(words)
+    return call ? { ...call, words, aclsOf } : []
+  })
+}
+
+/**
+ * The flags that describe a command's ACLs. Its other flags may have a password.
+ * @param {AclFlags['flags']} flags
+ */
+const textOf = (flags) =>
+  [...flags]
+    .filter(([name]) => !['add', 'remove', 'force'].includes(name))
+    .map(([name, values]) => [`--${name}`, ...values].join(' '))
+    .join(' ')
+    .replaceAll(UNKNOWN, '…') || 'any'
