@@ -209,6 +209,23 @@ test('0.5.0 refuses a message that AMQP 1.0 has modified, and leaves it as it is
   )
 })
 
+test('0.8.0 refuses a journal in Kafka once it has a topic permission, and leaves it as it is', async (t) => {
+  const journal = String(await (await open(t, { brokers: 1, config: {} })).listen({ port: 0 }))
+  async function withBuild(dist, method, path, body = undefined) {
+    const { openQueues } = await import(pathToFileURL(`${dist}/sdk/amqp.node.js`).href)
+    const queues = await openQueues({ journal })
+    return queues.api(method, `/api/${path}`, body).finally(() => queues.close())
+  }
+  const released = buildOf('778bca7c')
+  await withBuild(fromRoot('dist'), 'PUT', 'queues/%2F/q', { durable: true })
+  assert.equal((await withBuild(released, 'GET', 'queues/%2F/q')).status, 200)
+
+  const rule = { user: 'guest', vhost: '/', exchange: 'amq.topic', write: '^guest', read: '' }
+  await withBuild(fromRoot('dist'), 'PUT', 'topic-permissions/%2F/guest', rule)
+  await assert.rejects(withBuild(released, 'GET', 'queues'), /this tabmq does not know; use a newer one/)
+  assert.deepEqual((await withBuild(fromRoot('dist'), 'GET', 'topic-permissions')).body, [rule])
+})
+
 test('1dd14190 opens a data folder with what only Kafka 3 and RabbitMQ 3 accept', async (t) => {
   const dataDir = scratch(t)
   const today = await open(t, { dataDir, brokers: 1, config: {}, kafkaVersion: '3', rabbitmqVersion: '3' })

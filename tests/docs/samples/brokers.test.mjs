@@ -135,6 +135,18 @@ test('the queue samples warn, read a topic, shovel and block a publisher', LIMIT
   await connection.close()
 })
 
+test('the sample for topic permissions restricts ann', LIMIT, async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  await run(t, sampleWith(RABBITMQ, 'topic-permissions'), { queues: await openQueues(cluster) })
+  const { amqpUrl } = await cluster.listen({ amqpPort: 0 })
+  const connection = await amqplib.connect(amqpUrl.replace('//', '//ann:secret@'))
+  const channel = (await connection.createChannel()).on('error', () => {})
+  await channel.assertQueue('inbox')
+  await channel.bindQueue('inbox', 'amq.topic', 'news.#')
+  await assert.rejects(channel.bindQueue('inbox', 'amq.topic', 'bob.#'), /read access to topic 'bob.#'/)
+  await connection.close()
+})
+
 test("the sample for ActiveMQ's ports opens all three", LIMIT, async (t) => {
   const code = `${sampleWith(STOMP, 'listen')}console.log(openwireUrl, stompUrl, stompWsUrl)`
   const [urls] = await run(t, code, { cluster: await open(t, ONE_BROKER) })
