@@ -147,7 +147,10 @@ test('a topic permission is applied, and one that may be missing closes the port
   const restrict = "rabbitmqctl set_topic_permissions -p / ann amq.topic '^{username}' ''"
   const { lists, warnings, queueServices } = withScript(t, `${add}; ${restrict}`)
   const expected = { user: 'ann', vhost: '/', exchange: 'amq.topic', write: '^{username}', read: '' }
-  assert.deepEqual([lists.at(-1), warnings, queueServices[0].doubts], [{ topic_permissions: [expected] }, [], []])
+  assert.deepEqual(
+    [lists.at(-1), warnings, queueServices[0].unenforced],
+    [{ topic_permissions: [expected] }, [], undefined],
+  )
   assert.equal(queueServices[0].definitions.at(-1).ignore, undefined, 'a mistake in it must fail the start')
 
   for (const unclear of [
@@ -155,10 +158,10 @@ test('a topic permission is applied, and one that may be missing closes the port
     'rabbitmqctl set_topic_permissions ann amq.topic "$(pattern)" .',
     'curl -u guest:guest -X PUT -d @rule.json http://mq:15672/api/topic-permissions/%2F/ann',
   ]) {
-    const [{ doubts }] = withScript(t, `${add}; ${unclear}`).queueServices
-    assert.match(doubts.join(), /can't apply the topic permissions/, unclear)
+    const [{ unenforced }] = withScript(t, `${add}; ${unclear}`).queueServices
+    assert.match(unenforced, /can't apply the topic permissions/, unclear)
   }
-  assert.deepEqual(withScript(t, `is-prod && ${restrict}`).queueServices[0].doubts, [], 'there is no such user')
+  assert.equal(withScript(t, `is-prod && ${restrict}`).queueServices[0].unenforced, undefined, 'there is no such user')
 })
 
 test('undecided commands make topics, configs and queues with a warning, but give no access', (t) => {

@@ -140,15 +140,14 @@ export function rabbitmqService(service, context) {
       users.some((one) => mayMentionUser(words, one.name) && !keepsPassword(words, one)),
   )
   if (revoking) doubts.push(`tabmq can't apply its command ${changeOf(revoking)}`)
-  if (
-    unappliedCommands.some(
-      (words) => setsTopicPermission(words) && users.some((one) => mayMentionUser(words, one.name)),
-    ) ||
-    conditionalDefinitions.some(({ text }) => restrictsAny(text, users))
-  )
-    doubts.push("tabmq can't apply the topic permissions that its script sets")
   if (guest && usersIn(conditionalDefinitions).some((one) => one.name === 'guest' && !isUsualGuest(one)))
     doubts.push("tabmq can't tell whether its script gives guest another password")
+
+  const lacksRules =
+    unappliedCommands.some(
+      (words) => setsTopicPermission(words) && users.some((one) => mayMentionUser(words, one.name)),
+    ) || conditionalDefinitions.some(({ text }) => restrictsAny(text, users))
+  const unenforced = lacksRules ? "tabmq can't apply the topic permissions that its script sets" : undefined
 
   const isLocal = users.some((one) => settings.get(`loopback_users.${one.name}`) === 'true')
   const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, isLocal)
@@ -190,7 +189,8 @@ export function rabbitmqService(service, context) {
   if (ignoredKeys.length > 0) warnings.push(`these settings of ${name} have no effect here: ${ignoredKeys.join(', ')}`)
 
   const authorities = ports.flatMap(({ tls }) => tls?.ca ?? [])
-  const needsNoLogin = doubts.length + authorities.length === 0 && /administrator/.test(jsonOf(guest?.tags) ?? '')
+  const needsNoLogin =
+    !unenforced && doubts.length + authorities.length === 0 && /administrator/.test(jsonOf(guest?.tags) ?? '')
   const secrets = users.map((one) =>
     [one.name, one.password ?? one.password_hash].map((text) => typeof text === 'string' && text),
   )
@@ -200,6 +200,7 @@ export function rabbitmqService(service, context) {
     definitions: [...asFile(name, defaultDefinitions), ...definitions],
     login: needsNoLogin ? undefined : loginWith(secrets) + authorities.join(),
     doubts,
+    unenforced,
     namedVersion,
     limits,
     created: [...(definesDefaultUser ? [] : usersToCreate.map((one) => ({ ...one, vhost }))), ...accounts.lists.users],
