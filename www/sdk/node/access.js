@@ -267,13 +267,14 @@ export const PROBES = ['GET /ready', 'GET /health']
  */
 export function controlAccess({ isGuarded, authorizer, ...kafka }, queues, flags) {
   const isAnyoneSuper = authorizer?.admitsAnonymous && authorizer.superUsers.includes(ANONYMOUS)
-  const superUsers = queues.unenforced ? [] : isAnyoneSuper ? undefined : authorizer?.superUsers
+  const unenforced = flags.insecure ? undefined : queues.unenforced
+  const superUsers = unenforced ? [] : isAnyoneSuper ? undefined : authorizer?.superUsers
   const withRealms = (/** @type {unknown} */ hasKafka) => [hasKafka ? kafka : [], queues.realm ?? []].flat()
   const logins = controlLoginsOf(withRealms(isGuarded), flags)
   if (!superUsers) return logins
 
   const isUsable = superUsers.some((name) => Object.hasOwn(flags.users ?? kafka.users ?? {}, name))
-  const cause = queues.unenforced ?? 'it is for the users in super.users, and none of them has a password'
+  const cause = unenforced ?? 'it is for the users in super.users, and none of them has a password'
   if (!isUsable && flags.insecure)
     return { ...logins, warning: logins.warning ?? `the control port is open without access rules, because ${cause}` }
 

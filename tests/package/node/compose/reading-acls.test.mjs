@@ -1,7 +1,7 @@
 // What tabmq reads of a file's access rules: the authorizer's configs, the ACLs of its scripts, and clients' names.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { queueAccess } from '../../../../www/sdk/node/access.js'
+import { controlAccess, queueAccess } from '../../../../www/sdk/node/access.js'
 import { principalMapping } from '../../../../www/sdk/node/ports/kafka/principal-mapping.js'
 import { kafka } from '../../../support/compose/projects.mjs'
 import { planned, withServices } from './tools.mjs'
@@ -223,6 +223,14 @@ test("ActiveMQ's rules keep its ports closed in spite of --user, unless they ref
     for (const { isOpen, host, users } of isClosed ? decided({ insecure: true }) : [])
       assert.deepEqual([isOpen, host, users], [true, '127.0.0.1', { jo: 'p' }])
   }
+})
+
+test("a queue service's rules close the control port, and --insecure-ports leaves Kafka's rule there", () => {
+  const authorizer = { superUsers: ['admin'], admitsAnonymous: true }
+  const realm = { name: 'k', users: { admin: 'p', ann: 'p' }, isGuarded: false, authorizer }
+  const admitted = (insecure) =>
+    controlAccess(realm, { realm: undefined, unenforced: 'it has rules' }, { host: '::1', insecure }).superUsers
+  assert.deepEqual([admitted(false), admitted(true)], [[], ['admin']])
 })
 
 test("mapping rules give Kafka's names, or are refused", () => {

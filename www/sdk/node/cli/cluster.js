@@ -394,7 +394,7 @@ async function runCluster() {
   if (controlUrl)
     rows.push({
       ...rowAt('control', controlUrl, control.realms.length > 0 && 'password'),
-      acls: control.superUsers && 'super users only',
+      acls: control.superUsers && (control.superUsers.length > 0 ? 'super users only' : 'only /ready and /health'),
     })
   if (pageUrl) rows.push(rowAt('page', pageUrl, 'token in its address'))
   for (const line of plan ? serviceLines(plan, serviceUrls, rows, registry.line) : []) console.log(line)
