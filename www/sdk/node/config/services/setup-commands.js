@@ -27,7 +27,8 @@ const NOUN =
 /** The RabbitMQ plugins that tabmq has built in. */
 const PLUGIN =
   /^rabbitmq_(management(_agent)?|shovel(_management)?|(web_)?stomp|(consistent_hash|delayed_message|random|recent_history|jms_topic)_exchange)$/
-const MANAGEMENT_PATH = /\/api\/(queues|exchanges|bindings|vhosts|users|permissions|policies|parameters|definitions)\b/
+const MANAGEMENT_PATH =
+  /\/api\/(queues|exchanges|bindings|vhosts|users|(topic-)?permissions|policies|parameters|definitions)\b/
 
 /** @param {string[]} words */
 export const isPassive = (words) => PASSIVE_COMMANDS.test(words[0])
