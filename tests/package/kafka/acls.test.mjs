@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import original from 'kafkajs'
 import * as tabmq from '../../../dist/sdk/node.js'
 import { ANY_ACL, AUTHORIZER, acl, aclsOf } from '../../support/acls.mjs'
-import { defer, kafkajs, open, sendTo } from '../../support/node.mjs'
+import { defer, kafkajs, open, sendTo, tabmq as command } from '../../support/node.mjs'
 
 const { AclOperationTypes, ResourcePatternTypes, connectKafka, logLevel, migrate, mirror } = tabmq
 const USERS = { root: 'secret', ann: 'secret' }
@@ -130,4 +130,16 @@ test('mirror and migrate name the rights that they lack, and work once they have
   )
   await cluster.kafka().admin().createAcls({ acl: granted })
   assert.equal((await migrate({ from: other, to: ann })).copied.records, 1)
+})
+
+test('the tools do not take a topic or group that they may not see for a missing one', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: AUTHORIZER, topics: ['pay'] })
+  const [broker] = await cluster.listen()
+  const errorOf = async (tool, ...flags) => {
+    const { printed, closed } = command(t, tool, '--bootstrap-server', broker, ...flags)
+    assert.equal((await closed)[0], 1)
+    return printed.err
+  }
+  assert.match(await errorOf('topics', '--delete', '--topic', 'pay'), /TOPIC_AUTHORIZATION_FAILED.*pay/)
+  assert.match(await errorOf('groups', '--describe', '--group', 'g'), /GROUP_AUTHORIZATION_FAILED.*'g'/)
 })

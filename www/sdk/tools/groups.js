@@ -1,4 +1,5 @@
 // `npx tabmq groups`, modelled on Kafka's ConsumerGroupCommand.
+import { throwIfDenied } from './denials.js'
 import { escaped, tableOf } from './output.js'
 import { Properties } from './properties.js'
 import { RESET_FLAGS, committedOf, resetterOf } from './reset-offsets.js'
@@ -34,7 +35,10 @@ export async function groups(values, io) {
   if (action === 'list' && !values.state) return io.report(values, names, names.map(escaped))
 
   const missing = names.find((name) => !existing.includes(name))
-  if (missing && !reset) throw new Error(`Consumer group '${missing}' does not exist.`)
+  if (missing && !reset) {
+    await throwIfDenied(admin.describeGroups([missing]))
+    throw new Error(`Consumer group '${missing}' does not exist.`)
+  }
   const { groups: descriptions } = await admin.describeGroups(names.filter((name) => existing.includes(name)))
   if (action === 'list' || action === 'describe') return describe(admin, descriptions, values, io)
 

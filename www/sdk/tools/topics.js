@@ -1,5 +1,6 @@
 // `npx tabmq topics`, modelled on Kafka's TopicCommand.
 import { ConfigResourceTypes, ConfigSource, SCHEMAS_TOPIC } from '../base/index.js'
+import { throwIfDenied } from './denials.js'
 import { escaped } from './output.js'
 import { Properties } from './properties.js'
 import { actionOf, integerOf, oneOf, overriddenIn, pairOf, patternOf, wrong } from './usage.js'
@@ -53,6 +54,7 @@ export async function topics(values, io) {
 
   if (action === 'list') return io.report(values, names, names.map(escaped))
   if (names.length === 0) {
+    if (/^[\w.-]+$/.test(values.topic ?? '')) await throwIfDenied(admin.describeTopics({ topics: [topic] }))
     if (values.topic && !values['if-exists']) throw new Error(`Topic '${topic}' does not exist.`)
   } else if (action === 'describe') return describe(values, matching, await configsOf(admin, names), filter, io)
   else if (action === 'delete') await admin.deleteTopics({ topics: names })
