@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { DATABASE_VERSION } from '../../www/sdk/base/versions.js'
 import { formatsOf } from './formats.mjs'
+import { ANY_ACL, AUTHORIZER, acl } from '../support/acls.mjs'
 import { RELEASES, inTab, largeJobOf, since, startRelease, storedBy } from '../support/releases.mjs'
 import { RAN } from './pages/jobs.js'
 import { LARGE_RAN } from './pages/large-job.js'
@@ -60,20 +61,43 @@ for (const commit of since('1dd14190'))
     },
   )
 
-test('every stored format is one that the version of its database lists', LONG, async (t) => {
-  const { page } = await withDatabases(t, [])
-  await inTab(page, 'shop', 'fill')
-  await page.reload()
+/** Checks that the page's databases have only formats that their version lists, and returns these. */
+async function listedFormatsIn(page) {
   const databases = await inTab(page, 'dump', 'dump')
   assert.equal(databases[0].version, DATABASE_VERSION)
   const file = `tests/releases/formats/database-${databases[0].version}.txt`
   const listed = (await readFile(fromRoot(file), 'utf8')).split('\n')
   const found = formatsOf(databases)
-  assert.ok(found.length > 30, found.join('\n'))
   assert.deepEqual(
     found.filter((format) => !listed.includes(format)),
     [],
     `These are not in ${file}. A new format needs a new step in migrations.rs, and a new list.`,
+  )
+  return found
+}
+
+test('every stored format is one that the version of its database lists', LONG, async (t) => {
+  const { page } = await withDatabases(t, [])
+  await inTab(page, 'shop', 'fill')
+  await page.reload()
+  const found = await listedFormatsIn(page)
+  assert.ok(found.length > 30, found.join('\n'))
+})
+
+test('ACLs outlast a reload, in formats that the version of their database lists', LONG, async (t) => {
+  const { page } = await withDatabases(t, [])
+  const [kept, deleted] = ['ALLOW ann READ TOPIC orders', 'DENY bob ALL TOPIC orders'].map(acl)
+  await inTab(page, 'shop', 'open', { name: 'shop', config: AUTHORIZER, acls: [kept, deleted] })
+  await page.evaluate((filters) => globalThis.cluster.kafka().admin().deleteAcls({ filters }), [deleted])
+  await page.reload()
+  const found = await listedFormatsIn(page)
+  for (const type of [18, 19]) assert.ok(found.includes(`metadata record ${type}, version 1.0`), found.join('\n'))
+
+  await inTab(page, 'shop', 'open', { name: 'shop' })
+  const { resources } = await page.evaluate((all) => globalThis.cluster.kafka().admin().describeAcls(all), ANY_ACL)
+  assert.deepEqual(
+    resources.flatMap(({ acls, ...resource }) => acls.map((one) => ({ ...resource, ...one }))),
+    [kept],
   )
 })
 

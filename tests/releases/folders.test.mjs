@@ -61,7 +61,7 @@ test('a data folder of version 2 opens, and gets the current version', async (t)
   await sendTo(first.kafka().producer(), 'orders', 'one')
   await first.close()
   writeFileSync(file, JSON.stringify({ ...stored(), version: 2 }))
-  assert.deepEqual([await valuesOf(await open(t, options), 'orders'), stored().version], [[Buffer.from('one')], 5])
+  assert.deepEqual([await valuesOf(await open(t, options), 'orders'), stored().version], [[Buffer.from('one')], 6])
 })
 
 test('an older folder that all its brokers refuse keeps its version', async (t) => {
