@@ -11,7 +11,8 @@ if (!/^[0-9a-f]{7,40}$/.test(commit)) {
   process.exit(2)
 }
 const root = fileURLToPath(new URL('../', import.meta.url))
-const folder = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq/releases', commit)
+const releases = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq/releases')
+const folder = join(releases, commit)
 
 if (!existsSync(join(folder, 'ready'))) {
   console.error(`building ${commit} (about 5 min on 2 cores)`)
@@ -20,7 +21,9 @@ if (!existsSync(join(folder, 'ready'))) {
   execFileSync('tar', ['-xf', '-'], { cwd: folder, input: sources })
   // Whatever Cargo's config says, because a release's scripts look for its outputs there.
   const target = join(folder, 'target')
-  const env = { ...process.env, CARGO_TARGET_DIR: target, CARGO_BUILD_BUILD_DIR: target, TABMQ_TARGET_DIR: target }
+  const cargoFolders = { CARGO_TARGET_DIR: target, CARGO_BUILD_BUILD_DIR: target, TABMQ_TARGET_DIR: target }
+  // A release installs its own versions of wasm-bindgen and Trunk, which must not replace those of the checkout.
+  const env = { ...process.env, ...cargoFolders, XDG_CACHE_HOME: join(releases, 'cache') }
   // Standard output is for the folder alone.
   execFileSync('make', ['build'], { cwd: folder, env, stdio: ['ignore', 2, 2] })
   rmSync(target, { recursive: true })
