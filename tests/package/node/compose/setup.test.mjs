@@ -1,6 +1,7 @@
 // The commands with which a compose file sets its brokers up: each is applied or named. No cluster starts.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { queueAccess } from '../../../../www/sdk/node/access.js'
 import { kafkaHint, securityHint } from '../../../../www/sdk/node/cli/hints.js'
 import { kafka } from '../../../support/compose/projects.mjs'
 import { withServices } from './tools.mjs'
@@ -9,7 +10,9 @@ const CREATE = 'kafka-topics.sh --bootstrap-server k:9092 --create --topic'
 const APPLIED = 'the setup commands are applied without running them'
 const IN_PART = 'the setup commands are applied only in part'
 const NOT_APPLIED = 'the setup commands are not applied'
+const RULES = { topic_permissions: [{ user: 'ann', vhost: '/', exchange: 'amq.topic', write: '^a', read: '' }] }
 const FILES = {
+  'rules.json': RULES,
   'names.txt': 'a\r\n\r\nb',
   'shapes.txt': '# name:partitions\na:2\nb:3\n',
   'defs.json': '{"queues":[]}',
@@ -142,26 +145,101 @@ test("RabbitMQ's tools become definitions", (t) => {
   }
 })
 
+const ADD_ANN = 'rabbitmqctl add_user ann p; rabbitmqctl set_permissions ann . . .'
+const RESTRICT = "rabbitmqctl set_topic_permissions -p / ann amq.topic '^{username}' ''"
+const API = 'http://mq:15672/api'
+
+/** Whether the AMQP port opens after this script: without flags, and with `--user`. */
+const opensAfter = (t, script, mq = {}) =>
+  [undefined, { admin: 'p' }].map((users) => {
+    const plan = withScript(t, script, mq, { hasUsers: Boolean(users) })
+    const [service] = plan.queueServices
+    return queueAccess(plan, { host: '127.0.0.1', users }).port(service, service.ports[0], 'amqp').isOpen
+  })
+
 test('a topic permission is applied, and one that may be missing closes the ports', (t) => {
-  const add = 'rabbitmqctl add_user ann p; rabbitmqctl set_permissions ann . . .'
-  const restrict = "rabbitmqctl set_topic_permissions -p / ann amq.topic '^{username}' ''"
-  const { lists, warnings, queueServices } = withScript(t, `${add}; ${restrict}`)
+  const { lists, warnings, queueServices } = withScript(t, `${ADD_ANN}; ${RESTRICT}`)
   const expected = { user: 'ann', vhost: '/', exchange: 'amq.topic', write: '^{username}', read: '' }
-  assert.deepEqual(
-    [lists.at(-1), warnings, queueServices[0].unenforced],
-    [{ topic_permissions: [expected] }, [], undefined],
-  )
+  assert.deepEqual([lists.at(-1), warnings], [{ topic_permissions: [expected] }, []])
   assert.equal(queueServices[0].definitions.at(-1).ignore, undefined, 'a mistake in it must fail the start')
 
   for (const unclear of [
-    `is-prod && ${restrict}`,
+    `is-prod && ${RESTRICT}`,
     'rabbitmqctl set_topic_permissions ann amq.topic "$(pattern)" .',
-    'curl -u guest:guest -X PUT -d @rule.json http://mq:15672/api/topic-permissions/%2F/ann',
-  ]) {
-    const [{ unenforced }] = withScript(t, `${add}; ${unclear}`).queueServices
-    assert.match(unenforced, /can't apply the topic permissions/, unclear)
+    ...['ann', 'ann/amq.topic', '%61nn'].map((end) => `curl -X PUT -d @rule.json ${API}/topic-permissions/%2F/${end}`),
+    'curl -T rule.json $(api)/topic-permissions/%2F/ann',
+    'is-prod && rabbitmqadmin import /in/rules.json',
+    ...['-d @', '--data-binary=@', '-F file=@'].map((flag) => `curl -X POST ${flag}/in/rules.json ${API}/definitions`),
+    `curl -d '${JSON.stringify(RULES)}' ${API}/definitions`,
+    `curl -d '{"topic_permissions":[{"user":"'$(whoami)'"}]}' ${API}/definitions`,
+    `curl -d @- ${API}/definitions <<EOF\n${JSON.stringify(RULES)}\nEOF`,
+  ])
+    assert.deepEqual(opensAfter(t, `${ADD_ANN}; ${unclear}`), [false, false], unclear)
+
+  for (const script of [
+    `${ADD_ANN}; ${RESTRICT}`,
+    `${ADD_ANN}; is-prod && echo set_topic_permissions ann`,
+    `${ADD_ANN}; echo curl -X PUT ${API}/topic-permissions/%2F/ann`,
+    `${ADD_ANN}; curl ${API}/topic-permissions/%2F/ann`,
+    `is-prod && ${RESTRICT}`,
+    `curl -d @/in/rules.json ${API}/definitions`,
+  ])
+    assert.deepEqual(opensAfter(t, script), [true, true], script)
+  assert.match(
+    withScript(t, `curl -X DELETE ${API}/topic-permissions/%2F/ann`).warnings.join(),
+    /ignored these commands of init: curl \/api\/topic-permissions/,
+  )
+})
+
+test("definitions that can't be read leave the ports open, with a warning of their topic permissions", (t) => {
+  for (const [command, warns, mq] of /** @type {[string, boolean, object?][]} */ ([
+    [`curl -X POST -d @other.json ${API}/definitions`, true],
+    ['rabbitmqadmin import other.json', true],
+    ['make-definitions | rabbitmqctl import_definitions', true],
+    ['true', true, { volumes: ['./missing.conf:/etc/rabbitmq/rabbitmq.conf'] }],
+    [`curl -X POST -d @/in/defs.json ${API}/definitions`, false],
+  ])) {
+    const script = `${ADD_ANN}; ${command}`
+    const warnings = withScript(t, script, mq).warnings.join()
+    assert.equal(warnings.includes('topic permissions of mq may be missing'), warns, `${command}: ${warnings}`)
+    assert.deepEqual(opensAfter(t, script, mq), [true, true], command)
   }
-  assert.equal(withScript(t, `is-prod && ${restrict}`).queueServices[0].unenforced, undefined, 'there is no such user')
+})
+
+test('a script can take back a topic permission, or delete its user', (t) => {
+  const both = `${ADD_ANN}; ${RESTRICT}; ${RESTRICT.replace('amq.topic', 'x')}`
+  for (const [then, exchanges, permissions] of [
+    ['rabbitmqctl clear_topic_permissions ann', '', 1],
+    ['rabbitmqctl clear_topic_permissions ann x', 'amq.topic', 1],
+    [`rabbitmqctl clear_topic_permissions ann; ${RESTRICT}`, 'amq.topic', 1],
+    ['rabbitmqctl clear_topic_permissions -p v ann', 'amq.topic,x', 1],
+    ['is-dev && rabbitmqctl clear_topic_permissions ann', 'amq.topic,x', 1],
+    ['rabbitmqctl delete_user ann; rabbitmqctl add_user ann q', '', 0],
+    [`rabbitmqctl delete_user ann; ${ADD_ANN}`, '', 1],
+  ]) {
+    const { lists, warnings } = withScript(t, `${both}; ${then}`)
+    const all = (list) => lists.flatMap((one) => one[list] ?? [])
+    assert.deepEqual(
+      [
+        all('topic_permissions')
+          .map(({ exchange }) => exchange)
+          .join(),
+        all('permissions').length,
+        warnings.length,
+      ],
+      [exchanges, permissions, exchanges === 'amq.topic,x' ? 1 : 0],
+      String(then),
+    )
+  }
+})
+
+test('a user whom a URL deletes is found in its encoded name', (t) => {
+  const script = (name) => `rabbitmqctl add_user ann@shop p; curl -X DELETE '${API}/users/${name}'`
+  const names = ['ann%40shop', 'ann%40shop/?a=b', 'bob%']
+  assert.deepEqual(
+    names.map((name) => opensAfter(t, script(name))[0]),
+    [false, false, true],
+  )
 })
 
 test('undecided commands make topics, configs and queues with a warning, but give no access', (t) => {

@@ -1,4 +1,5 @@
 // Translates the commands of `rabbitmqctl` and `rabbitmqadmin` into definitions.
+import { unescape } from 'node:querystring'
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { changeOf } from './setup-commands.js'
 
@@ -39,39 +40,75 @@ function ctlArguments(words) {
 }
 
 /**
- * The users and virtual hosts that `rabbitmqctl` adds, and the commands that do so.
- * @param {string[][]} commands
+ * The users and virtual hosts that `rabbitmqctl` adds, and the commands that do so. `used` also has the commands
+ * that set a topic permission which their script removes again.
+ * @param {string[][][]} scripts the commands of each service
  * @param {Account} [defaultAccount] the default user, which they may change or delete
  */
-export function accountsOf(commands, defaultAccount) {
+export function accountsOf(scripts, defaultAccount) {
   const initial = defaultAccount && { ...defaultAccount }
   /** @type {Map<string, Account>} */
   const users = new Map(initial && [[initial.name, initial]])
   /** @type {{ name: string }[]} */
   const vhosts = []
   /** @type {Record<string, string>[]} */
-  const permissions = []
-  const used = commands.filter((words) => {
+  let permissions = []
+  /** @type {Set<string[]>} */
+  const used = new Set()
+  /** @type {{ words: string[], user: string, vhost: string, exchange: string }[]} */
+  let rules = []
+
+  /**
+   * Takes back the topic permissions that match. False if there are none.
+   * @param {(rule: (typeof rules)[number]) => boolean} matches
+   */
+  function clearRules(matches) {
+    const cleared = rules.filter(matches)
+    for (const { words } of cleared) used.add(words)
+    rules = rules.filter((rule) => !matches(rule))
+    return cleared.length > 0
+  }
+
+  /**
+   * False if the command is left to `declaredBy`.
+   * @param {string[]} words
+   */
+  function apply(words) {
     const [action, name, ...rest] = ctlArguments(words)
+    const [vhost = '/'] = flagValues(words, '-p', '--vhost')
     const user = users.get(name)
+    if (action === 'set_topic_permissions') rules.push({ words, user: name, vhost, exchange: rest[0] })
+    if (action === 'clear_topic_permissions')
+      return clearRules(
+        (rule) => rule.user === name && rule.vhost === vhost && rule.exchange === (rest[0] ?? rule.exchange),
+      )
+
     if (action === 'add_user' && rest[0]) users.set(name, user ?? { name, password: rest[0], tags: '' })
     else if (action === 'change_password' && user && rest[0]) user.password = rest[0]
-    else if (action === 'delete_user' && user) users.delete(name)
-    else if (action === 'add_vhost' && name) vhosts.push({ name })
+    else if (action === 'delete_user' && user) {
+      users.delete(name)
+      permissions = permissions.filter((permission) => permission.user !== name)
+      clearRules((rule) => rule.user === name)
+    } else if (action === 'add_vhost' && name) vhosts.push({ name })
     else if (action === 'set_user_tags' && user) user.tags = rest.join()
     else if (action === 'set_permissions' && rest.length >= 3 && user) {
-      const [vhost = '/'] = flagValues(words, '-p', '--vhost')
       if (vhost !== '/') vhosts.push({ name: vhost })
       permissions.push({ user: name, vhost, configure: rest[0], write: rest[1], read: rest[2] })
     } else return false
     return true
-  })
+  }
+
+  for (const commands of scripts) {
+    // The order of two services is not known, so neither takes back a topic permission of the other.
+    rules = []
+    for (const words of commands) if (apply(words)) used.add(words)
+  }
 
   const all = [...users.values()]
   const lists = {
     users: all.filter((user) => user !== initial),
     vhosts,
-    permissions: permissions.filter(({ user }) => users.has(user)),
+    permissions,
   }
   return { lists, used, defaultUser: all.find((user) => user === initial) }
 }
@@ -92,12 +129,32 @@ export function declaredBy(words, defaultUser) {
 }
 
 /**
- * True for a call of `rabbitmqctl` or of the management API that sets a topic permission.
+ * The files of definitions that a command loads.
  * @param {string[]} words
  */
-export const setsTopicPermission = (words) =>
-  words.includes('set_topic_permissions') ||
-  (words.some((word) => word.includes('/api/topic-permissions/')) && words.some((word) => word.endsWith('PUT')))
+export const importedBy = (words) =>
+  /^rabbitmq(ctl|admin) .*import/.test(changeOf(words) ?? '')
+    ? flagValues(words, ...(words.includes('--file') ? ['--file'] : ['import_definitions', 'import']))
+    : []
+
+/**
+ * True if a command may be about this user.
+ * @param {string[]} words
+ * @param {unknown} user
+ */
+export const mayMentionUser = (words, user) =>
+  words.some(
+    (word, at) =>
+      !/^(-u|--user(name)?)$/.test(words[at - 1]) &&
+      (word.includes(UNKNOWN) || word === user || lastNameIn(word) === user),
+  )
+
+/**
+ * The value of `name=ann`, or the last segment of a URL's path.
+ * @param {string} word
+ */
+const lastNameIn = (word) =>
+  word.includes('/api/') ? unescape(word.replace(/\/?(\?.*)?$/, '').replace(/.*\//, '')) : word.split(/[/=]/).at(-1)
 
 /**
  * Keeps only the kinds of definitions that give no access. It is for a command that may not run.

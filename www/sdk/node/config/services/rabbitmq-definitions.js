@@ -11,7 +11,7 @@ const URI = /^(amqps?:\/\/)(?:([^/?]*)@)?([^/?:@]+)(?::(\d+))?([/?].*)?$/is
  * @param {string} text
  * @returns {Record<string, unknown> | undefined}
  */
-function parseDefinitions(text) {
+export function parseDefinitions(text) {
   try {
     return Object(JSON.parse(text.replace(/^\ufeff/, '')))
   } catch {

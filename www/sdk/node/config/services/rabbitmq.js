@@ -1,13 +1,13 @@
 // A RabbitMQ service: its ports, its default user and virtual host, and its definitions.
 import { closingGaps } from '../../access.js'
 import { DEFINITIONS_BYTES_MAX } from '../compose/service.js'
-import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { pairIn } from './certificates.js'
 import { rabbitmqVersionIn } from './image-versions.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
-import { ALL, accountsOf, declaredBy, setsTopicPermission, withoutAccess } from './rabbitmq-commands.js'
+import { ALL, accountsOf, declaredBy, importedBy, mayMentionUser, withoutAccess } from './rabbitmq-commands.js'
 import { extractLimits, isHarmless, rabbitmqGaps, rabbitmqSettings } from './rabbitmq-conf.js'
 import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, restrictsAny, usersIn } from './rabbitmq-definitions.js'
+import { missingTopicPermissions } from './rabbitmq-topic-permissions.js'
 import { loginDoubts } from './rabbitmq-users.js'
 import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 
@@ -97,7 +97,8 @@ export function rabbitmqService(service, context) {
   const vhost = settings.get('default_vhost') || '/'
   const configuredUser = { name: user, password, tags: 'administrator' }
   const isSecured = !isUsualGuest(configuredUser) || replacesGuest(mounted) || settings.has('ssl_options.certfile')
-  doubts.push(...closingGaps(rabbitmqGaps(service, context.warn), { ...context, isSecured }))
+  const gaps = rabbitmqGaps(service, context.warn)
+  doubts.push(...closingGaps(gaps, { ...context, isSecured }))
 
   // RabbitMQ creates no default user when it loads definitions at boot. Creating it anyway is harmless if its password
   // is not a well-known one.
@@ -107,7 +108,7 @@ export function rabbitmqService(service, context) {
   const isReplaced = context.hasUsers && !isUsualGuest(configuredUser)
 
   const accounts = accountsOf(
-    context.senders.flatMap(({ commands }) => commands),
+    context.senders.map(({ commands }) => commands),
     omitsDefaultUser ? undefined : configuredUser,
   )
   const effectiveUser = isReplaced ? undefined : accounts.defaultUser
@@ -143,15 +144,20 @@ export function rabbitmqService(service, context) {
   if (guest && usersIn(conditionalDefinitions).some((one) => one.name === 'guest' && !isUsualGuest(one)))
     doubts.push("tabmq can't tell whether its script gives guest another password")
 
-  const lacksRules =
-    unappliedCommands.some(
-      (words) => setsTopicPermission(words) && users.some((one) => mayMentionUser(words, one.name)),
-    ) || conditionalDefinitions.some(({ text }) => restrictsAny(text, users))
+  const { lacksRules, unreadImports } = missingTopicPermissions(unappliedCommands, context.senders, users)
   const unenforced = lacksRules ? "tabmq can't apply the topic permissions that its script sets" : undefined
 
   const isLocal = users.some((one) => settings.get(`loopback_users.${one.name}`) === 'true')
   const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, isLocal)
   if (isLocal) warnings.push(`${name} has loopback_users, so only this machine reaches its ports`)
+
+  // Nothing shows that there is such a rule, so the ports open.
+  const hidingPlaces = [
+    ...unreadImports.map((command) => `tabmq can't read the definitions of ${command}`),
+    ...(accounts.lists.users.length > 0 ? gaps : []),
+  ]
+  if (hidingPlaces.length > 0 && !unenforced && doubts.length === 0)
+    warnings.push(`topic permissions of ${name} may be missing, because ${hidingPlaces.join(', and ')}`)
 
   const definesDefaultUser = defined.some((one) => one.name === user)
   if (
@@ -219,17 +225,6 @@ const keepsPassword = (words, { name, password }) =>
   ['change_password', name, password].every((one, at) => one === words.at(at - 3))
 
 /**
- * True if a command may be about this user.
- * @param {string[]} words
- * @param {unknown} user
- */
-const mayMentionUser = (words, user) =>
-  words.some(
-    (word, at) =>
-      !/^(-u|--user(name)?)$/.test(words[at - 1]) && (word.includes(UNKNOWN) || word.split(/[/=]/).at(-1) === user),
-  )
-
-/**
  * @param {Service} service
  * @param {Map<string, string>} settings
  * @param {boolean} isLocal
@@ -289,15 +284,6 @@ function definitionPaths({ files, commands }, settings) {
 }
 
 /**
- * The files of definitions that a command loads.
- * @param {string[]} words
- */
-const importedBy = (words) =>
-  /^rabbitmq(ctl|admin) .*import/.test(changeOf(words) ?? '')
-    ? flagValues(words, ...(words.includes('--file') ? ['--file'] : ['import_definitions', 'import']))
-    : []
-
-/**
  * @param {string} path
  * @param {Record<string, unknown[]>} lists
  */
@@ -316,7 +302,7 @@ function asFile(path, lists) {
  */
 function definitionsOfCommands(service, accounts, defaultUser, { senders, setup, warn }) {
   const unappliedCommands = senders.flatMap(({ inCases }) => inCases)
-  const used = new Set(accounts.used)
+  const { used } = accounts
   /**
    * @param {Service} sender
    * @param {string[]} words
