@@ -19,6 +19,9 @@ pub struct TopicPermission {
     /// The expressions as they were given, with their variables.
     texts: [String; 2],
     expanded: [Pattern; 2],
+    /// True if a variable of the read expression stands for a name with the word `*` or `#`. In a
+    /// binding key, that word would also match the names of others.
+    has_wildcard_variable: bool,
 }
 
 impl TopicPermission {
@@ -31,14 +34,14 @@ impl TopicPermission {
             Pattern::new(text).map_err(invalid)?;
         }
         let permission = Self::stored(vhost, user, texts);
-        match permission.expanded.iter().find_map(Pattern::error) {
-            Some(why) => Err(invalid(why)),
-            None => Ok(permission),
-        }
+        let error = permission.pattern_errors().next();
+        error.map_or(Ok(permission), |(_, why)| Err(invalid(why)))
     }
 
     /// Compiles the expressions of the journal. An invalid one gives its right on no key.
     pub(crate) fn stored(vhost: &str, user: &str, texts: [&str; 2]) -> Self {
+        let is_wildcard = |name: &str| name.split('.').any(|word| matches!(word, "*" | "#"));
+        let read = texts[TopicAccess::Read as usize];
         let expand = |text: &str| match text {
             "" => Pattern::stored("^$"),
             _ => Pattern::stored(
@@ -50,7 +53,15 @@ impl TopicPermission {
         Self {
             texts: texts.map(str::to_owned),
             expanded: texts.map(expand),
+            has_wildcard_variable: (read.contains("{username}") && is_wildcard(user))
+                || (read.contains("{vhost}") && is_wildcard(vhost)),
         }
+    }
+
+    /// What is wrong with the expressions of a stored permission.
+    pub(crate) fn pattern_errors(&self) -> impl Iterator<Item = (TopicAccess, String)> {
+        let rights = [TopicAccess::Write, TopicAccess::Read].into_iter();
+        rights.filter_map(|access| Some((access, self.expanded[access as usize].error()?)))
     }
 
     /// The expression for one right, as it was given.
@@ -58,9 +69,18 @@ impl TopicPermission {
         &self.texts[access as usize]
     }
 
-    /// True if the user has this right on this key. False if the expression reaches its step limit.
-    pub(crate) fn allows(&self, access: TopicAccess, key: &str) -> bool {
-        self.pattern(access) == ".*" || self.expanded[access as usize].matches(key)
+    /// True if the user has this right on every key, so that none needs a search.
+    pub(crate) fn allows_all(&self, access: TopicAccess) -> bool {
+        self.pattern(access) == ".*"
+    }
+
+    /// Whether the user has this right on each key. A key on which the expression reaches its step
+    /// limit is refused. `None` if together the keys take too many steps.
+    pub(crate) fn allows_each(&self, access: TopicAccess, keys: &[&str]) -> Option<Vec<bool>> {
+        if access == TopicAccess::Read && self.has_wildcard_variable {
+            return Some(vec![false; keys.len()]);
+        }
+        self.expanded[access as usize].matches_each(keys)
     }
 }
 
@@ -86,6 +106,27 @@ fn escaped(text: &str) -> String {
 mod tests {
     use super::TopicAccess::{Read, Write};
     use super::*;
+
+    impl TopicPermission {
+        fn allows(&self, access: TopicAccess, key: &str) -> bool {
+            self.allows_each(access, &[key]).unwrap()[0]
+        }
+    }
+
+    #[test]
+    fn a_variable_with_a_wildcard_word_allows_no_binding() {
+        for (vhost, user, pattern, key, may_bind) in [
+            ("/", "#", "^{username}", "#.a", false),
+            ("/", "a.*", "^{username}", "a.*", false),
+            ("*.v", "ann", "^{vhost}|^news", "news", false),
+            ("#", "ann", "^{username}", "ann.#", true),
+            ("/", "a*.#b", "^{username}", "a*.#b", true),
+        ] {
+            let permission = TopicPermission::new(vhost, user, [pattern; 2]).unwrap();
+            let rights = [Write, Read].map(|access| permission.allows(access, key));
+            assert_eq!(rights, [true, may_bind], "{vhost} {user}");
+        }
+    }
 
     #[test]
     fn variables_stand_for_the_names_as_literal_text() {

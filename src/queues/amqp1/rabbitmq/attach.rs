@@ -181,8 +181,9 @@ impl AttachHandler<'_> {
         }
 
         // As in RabbitMQ, topic permissions refuse a transfer, and not its link.
-        let (exchange, _) = address.clone().into_route();
-        self.queues.check_exchange(self.session, &exchange)?;
+        let (exchange, key) = address.clone().into_route();
+        self.queues
+            .check_target(self.session, &exchange, &key.unwrap_or_default())?;
         Ok(Some(address))
     }
 

@@ -553,3 +553,12 @@ fn the_pages_traffic_counts_the_client() {
         [1; 3]
     );
 }
+
+#[test]
+fn a_target_with_too_long_a_routing_key_is_refused_at_its_attach() {
+    let mut rig = Rig::new();
+    let address = |bytes| format!("/exchanges/amq.topic/{}", "k".repeat(bytes));
+    assert_eq!(rig.attach(1, false, &address(255)), ["attach", "flow 170"]);
+    let answer = rig.attach(2, false, &address(256)).join(", ");
+    assert!(answer.contains("precondition-failed"), "{answer}");
+}

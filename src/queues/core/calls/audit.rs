@@ -13,7 +13,9 @@ use crate::jms::SELECTOR;
 use crate::settings::{Overflow, QueueType, Resource, chosen_text};
 use crate::stream_filter::{FILTER, MATCH_UNFILTERED};
 use crate::vhost::Exchange;
-use crate::{ConsumerSpec, Permission, Policy, QueueSettings, Queues, Table, Value};
+use crate::{
+    ConsumerSpec, Permission, Policy, QueueSettings, Queues, Table, TopicPermission, Value,
+};
 
 fn named_entries(table: &Table) -> impl Iterator<Item = (Cow<'_, str>, &Value)> {
     table
@@ -195,6 +197,28 @@ impl Queues {
             let text = format_args!(
                 "{owner} has no {right} access until you replace its pattern: {why:.500}"
             );
+            self.warnings
+                .add(INVALID_PATTERNS, format!("{owner} {right}"), text);
+        }
+    }
+
+    /// Warns of the invalid patterns of a stored topic permission.
+    pub(super) fn audit_topic_permission(
+        &mut self,
+        vhost: &str,
+        user: &str,
+        exchange: &str,
+        permission: &TopicPermission,
+    ) {
+        let owner = Resource {
+            what: "user",
+            name: user,
+            vhost,
+        };
+        for (access, why) in permission.pattern_errors() {
+            let right = format!("{} access to the topics of '{exchange}'", access.as_str());
+            let text =
+                format_args!("{owner} has no {right} until you replace its pattern: {why:.500}");
             self.warnings
                 .add(INVALID_PATTERNS, format!("{owner} {right}"), text);
         }

@@ -195,6 +195,7 @@ impl Queues {
                 exchange,
                 permission,
             } => {
+                self.audit_topic_permission(&vhost, &user, &exchange, &permission);
                 let Some(vhost) = self
                     .vhosts
                     .get_mut(&vhost)

@@ -90,10 +90,15 @@ impl Queues {
         self.check_message(session, state, vhost, message)
     }
 
-    /// Makes the checks of `publish` that depend only on the exchange.
-    pub fn check_exchange(&self, session: SessionId, exchange: &Name) -> Result<(), Error> {
+    /// Makes the checks of `publish` on an exchange and a routing key, except topic permissions.
+    pub fn check_target(
+        &self,
+        session: SessionId,
+        exchange: &Name,
+        key: &[u8],
+    ) -> Result<(), Error> {
         let (state, vhost) = self.scope(session)?;
-        check_exchange(state, vhost, exchange)
+        check_target(state, vhost, exchange, key)
     }
 
     /// Checks a message, routes it, and puts it into its queues. Returns the message if it has no
@@ -240,9 +245,7 @@ impl Queues {
                 self.limits.body_bytes
             },
         )?;
-        check_length("the routing key", &message.routing_key)?;
-
-        check_exchange(session, vhost, &message.exchange)?;
+        check_target(session, vhost, &message.exchange, &message.routing_key)?;
 
         properties
             .expiration
@@ -521,7 +524,14 @@ impl Queues {
 }
 
 #[inline]
-fn check_exchange(session: &Session, vhost: &Vhost, exchange: &Name) -> Result<(), Error> {
+fn check_target(
+    session: &Session,
+    vhost: &Vhost,
+    exchange: &Name,
+    key: &[u8],
+) -> Result<(), Error> {
+    check_length("the routing key", key)?;
+
     let client = &session.client;
     let resource = exchange_named(&client.vhost, exchange);
     if session.permitted.as_ref() != Some(exchange) {

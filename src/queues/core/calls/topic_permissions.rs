@@ -70,6 +70,13 @@ impl Queues {
             .flat_map(|(user, own)| own.iter().map(move |(exchange, it)| (user, exchange, it)))
     }
 
+    /// True if a user has a topic permission in a virtual host.
+    pub fn has_topic_permissions(&self, vhost: &str, user: &str) -> bool {
+        self.vhosts
+            .get(vhost)
+            .is_some_and(|it| it.topic_permissions.contains_key(user))
+    }
+
     /// Makes only the check of topic permissions that `bind` would make.
     pub fn check_binding_key(
         &self,
@@ -93,7 +100,7 @@ impl Vhost {
         own.insert(exchange, permission);
     }
 
-    /// Refuses the first key on which the client lacks this right.
+    /// Refuses the first key on which the client lacks this right. The keys share one step limit.
     #[inline]
     pub(super) fn permit_keys<'a>(
         &self,
@@ -117,12 +124,21 @@ impl Vhost {
             return Ok(());
         };
 
-        let mut keys = keys.into_iter().map(String::from_utf8_lossy);
-        let Some(key) = keys.find(|key| !permission.allows(access, key)) else {
+        if permission.allows_all(access) {
             return Ok(());
+        }
+
+        let texts = Vec::from_iter(keys.into_iter().map(String::from_utf8_lossy));
+        let keys = Vec::from_iter(texts.iter().map(|key| &**key));
+        let (key, reason) = match permission.allows_each(access, &keys) {
+            Some(allowed) => match allowed.iter().position(|is_allowed| !is_allowed) {
+                Some(at) => (keys[at], ""),
+                None => return Ok(()),
+            },
+            None => (keys[0], ": its pattern takes too many steps for these keys"),
         };
         Err(ErrorKind::AccessRefused.because(format!(
-            "{} access to topic '{key:.255}' in {} refused for user '{}'",
+            "{} access to topic '{key:.255}' in {} refused for user '{}'{reason}",
             access.as_str(),
             exchange_named(&client.vhost, exchange),
             client.user

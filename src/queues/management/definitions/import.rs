@@ -5,7 +5,8 @@
 //! `Queues`, which has copies of the existing objects that they name.
 //!
 //! An item that RabbitMQ can load and tabmq can't, such as the exchange of a plugin, is skipped
-//! with all that needs it. As in RabbitMQ, an existing queue or exchange stays as it is.
+//! with all that needs it. A topic permission is never skipped. As in RabbitMQ, an existing queue
+//! or exchange stays as it is.
 //!
 //! The response is 204, or 200 with `{ ignored }`: a sentence for each thing that was not loaded.
 
@@ -247,6 +248,7 @@ impl Import<'_> {
                 let reported = self.ignored.len();
                 let loaded = match item {
                     Json::Object(_) => load(self, Fields(item)),
+                    _ if *name == "topic_permissions" => Err(invalid("it is not an object")),
                     _ => self.skip("it is not an object"),
                 };
                 loaded.map_err(|error| {

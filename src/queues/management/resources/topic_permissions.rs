@@ -27,7 +27,7 @@ pub(crate) fn list(call: &Call, vhost: Option<&str>, user: Option<&str>) -> Repl
 /// Those of one user in one virtual host. Unlike the other lists, it is never empty.
 pub(crate) fn of_user(call: &Call, vhost: &str, user: &str) -> Reply<Json> {
     call.administrator()?;
-    if !has_any(call.queues, vhost, user) {
+    if !call.queues.has_topic_permissions(vhost, user) {
         return Err(not_found());
     }
     list(call, Some(vhost), Some(user))
@@ -51,7 +51,7 @@ pub(crate) fn put(call: &mut Call, vhost: &str, user: &str) -> Reply {
     if call.queues.vhost(vhost).is_none() || call.queues.user(user).is_none() {
         return Err(bad_request("vhost_or_user_not_found"));
     }
-    let is_first = !has_any(call.queues, vhost, user);
+    let is_first = !call.queues.has_topic_permissions(vhost, user);
     let body = call.json()?;
     store(call.queues, vhost, user, Fields(&body))?;
     Ok(Response::put(is_first))
@@ -77,15 +77,9 @@ pub(crate) fn store(
 /// Deletes a user's topic permission for one exchange, or for all.
 pub(crate) fn delete(call: &mut Call, vhost: &str, user: &str, exchange: Option<&str>) -> Reply {
     call.administrator()?;
-    if !has_any(call.queues, vhost, user) {
+    if !call.queues.has_topic_permissions(vhost, user) {
         return Err(not_found());
     }
     call.queues.delete_topic_permissions(vhost, user, exchange);
     Ok(Response::empty(204))
-}
-
-fn has_any(queues: &Queues, vhost: &str, user: &str) -> bool {
-    queues
-        .topic_permissions(vhost)
-        .any(|(name, ..)| **name == *user)
 }

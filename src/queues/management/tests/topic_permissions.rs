@@ -54,6 +54,9 @@ fn one_that_can_not_be_loaded_fails_the_whole_import() {
             r#"POST definitions {{"users":[{{"name":"bob","tags":""}}],"topic_permissions":[{{"user":"bob",{fields}}}]}} => 400 {reason}"#
         ));
     }
+    server.check(
+        r#"POST definitions {"users":[{"name":"bob","tags":""}],"topic_permissions":[["bob"]]} => 400 it is not an object"#,
+    );
     assert_eq!(server.get("definitions"), before);
 }
 

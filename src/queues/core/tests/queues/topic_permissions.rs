@@ -63,6 +63,42 @@ fn each_key_of_a_message_needs_the_right_to_write() {
 }
 
 #[test]
+fn the_keys_of_a_message_share_one_step_limit() {
+    let mut h = restricted();
+    let with_copies = |key: &str, count| {
+        let keys = Value::Array(vec![text(key); count]);
+        with_headers(message("amq.topic", "guest.a", "m"), &[("CC", keys)])
+    };
+    let usual = with_copies("guest.orders.created", 5000);
+    h.check_publish(A, &usual).unwrap();
+
+    // The key matches, but only after thousands of steps.
+    h.put_topic_permission("/", "guest", "amq.topic", r"(a)a*\1b|$", "")
+        .unwrap();
+    let costly = "a".repeat(80);
+    h.check_publish(A, &with_copies(&costly, 2)).unwrap();
+    let error = h.check_publish(A, &with_copies(&costly, 2000)).unwrap_err();
+    assert_eq!(error.kind, ErrorKind::AccessRefused);
+    assert!(error.text.contains("takes too many steps"), "{error}");
+}
+
+#[test]
+fn a_stored_pattern_that_is_invalid_allows_no_key_and_gives_a_warning() {
+    let mut h = restricted();
+    h.flush();
+    for record in h.log.records.values_mut().filter(|it| it.key[0] == 11) {
+        record.value = Some(b"\x01\0\0\0\x01(\0\0\0\x01r".to_vec().into());
+    }
+    h.restart();
+    assert!(!may_publish(&mut h, "guest.a"));
+    let warnings = format!("{:?}", h.warnings());
+    assert!(
+        warnings.contains("no write access to the topics of 'amq.topic' until you replace"),
+        "{warnings}"
+    );
+}
+
+#[test]
 fn adding_and_removing_a_binding_needs_the_right_to_read() {
     let mut h = restricted();
     for (key, is_allowed) in [("in.#", true), ("#", false), ("guest.a", false)] {
