@@ -156,7 +156,7 @@ export function rabbitmqService(service, context) {
     ...unreadImports.map((command) => `tabmq can't read the definitions of ${command}`),
     ...(accounts.lists.users.length > 0 ? gaps : []),
   ]
-  if (hidingPlaces.length > 0 && !unenforced && doubts.length === 0)
+  if (hidingPlaces.length > 0 && !unenforced && (doubts.length === 0 || context.hasUsers))
     warnings.push(`topic permissions of ${name} may be missing, because ${hidingPlaces.join(', and ')}`)
 
   const definesDefaultUser = defined.some((one) => one.name === user)
