@@ -222,7 +222,7 @@ test('0.8.0 refuses a journal in Kafka once it has a topic permission, and leave
 
   const rule = { user: 'guest', vhost: '/', exchange: 'amq.topic', write: '^guest', read: '' }
   await withBuild(fromRoot('dist'), 'PUT', 'topic-permissions/%2F/guest', rule)
-  await assert.rejects(withBuild(released, 'GET', 'queues'), /this tabmq does not know; use a newer one/)
+  await assert.rejects(withBuild(released, 'GET', 'queues'), /format version 4/)
   assert.deepEqual((await withBuild(fromRoot('dist'), 'GET', 'topic-permissions')).body, [rule])
 })
 
