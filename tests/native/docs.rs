@@ -42,6 +42,7 @@ fn the_page_of_kafka_apis_has_the_api_table() {
             api.name().to_owned(),
             versions,
             callers.to_owned(),
+            needs_of(api),
         ])
     });
     let others = keys()
@@ -49,10 +50,29 @@ fn the_page_of_kafka_apis_has_the_api_table() {
         .filter_map(|key| kafka_protocol::messages::ApiKey::try_from(key).ok())
         .map(|key| vec![(key as i16).to_string(), format!("{key:?}")]);
     let sections = [
-        section("Served", &["key", "API", "versions", "callers"], served),
+        section(
+            "Served",
+            &["key", "API", "versions", "callers", "rights"],
+            served,
+        ),
         section("Not served", &["key", "API"], others),
     ];
     check("reference/protocol.md", &sections.concat());
+}
+
+fn needs_of(api: ApiKey) -> String {
+    if caller_of(api) == Caller::Peer {
+        return String::new();
+    }
+    let needs = api.needs();
+    let each = needs
+        .each
+        .iter()
+        .map(|(operation, resource)| format!("{} on {}", operation.name(), resource.name()));
+    let instead = needs
+        .or_cluster
+        .map(|operation| format!(", or {} on Cluster", operation.name()));
+    each.collect::<Vec<_>>().join(", ") + &instead.unwrap_or_default()
 }
 
 #[test]

@@ -162,3 +162,22 @@ fn wrong_options_and_calls_name_their_cause() {
         );
     }
 }
+
+#[test]
+fn an_authorizer_checks_its_clients_as_anonymous() {
+    for (super_users, error) in [("User:admin", 29), ("User:admin; User:ANONYMOUS", 3)] {
+        let cluster = TcpCluster::builder()
+            .config(
+                "authorizer.class.name",
+                "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            )
+            .config("super.users", super_users)
+            .start()
+            .unwrap();
+        let response = metadata(&mut connect(&cluster, 1), false).unwrap();
+        assert_eq!(response.topics[0].error_code, error, "{super_users}");
+    }
+
+    let unknown = TcpCluster::builder().config("authorizer.class.name", "com.example.Authorizer");
+    assert!(unknown.start().is_err());
+}

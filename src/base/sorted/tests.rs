@@ -85,6 +85,7 @@ proptest! {
             for key in 0..=24 {
                 prop_assert_eq!((ours.get(&key), ours.contains_key(&key)), (std.get(&key), std.contains_key(&key)));
                 prop_assert!(ours.range(key..).eq(std.range(key..)));
+                prop_assert!(ours.range_by(|other| *other < key).eq(std.range(key..)));
                 prop_assert_eq!(ours.range(key..).len(), std.range(key..).count());
             }
             prop_assert_eq!(format!("{ours:?}"), format!("{std:?}"));

@@ -316,9 +316,8 @@ fn acl_errors(bench: &mut Bench, topic: &'static str) -> [i16; 3] {
 }
 
 #[test]
-fn hidden_topics_and_faults_for_a_topic_apply_to_acls() {
+fn faults_for_a_topic_apply_to_acls() {
     let mut bench = Bench::running();
-    bench.broker.hide_queue_topics(Vec::new());
     bench.broker.set_fault_rules(FaultRules {
         pending: |_| {
             let mut rule = FaultRule::new(0, Fault::Error(ErrorCode::PolicyViolation));
@@ -334,7 +333,6 @@ fn hidden_topics_and_faults_for_a_topic_apply_to_acls() {
     bench.send(1, &[handshake("PLAIN"), token("\0u1\0hush")]);
     for (topic, error) in [
         ("orders", ErrorCode::SecurityDisabled),
-        ("__queues", ErrorCode::TopicAuthorizationFailed),
         ("faulty", ErrorCode::PolicyViolation),
     ] {
         assert_eq!(acl_errors(&mut bench, topic), [error.code(); 3], "{topic}");

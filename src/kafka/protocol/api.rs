@@ -315,7 +315,7 @@ apis! {
             needs [Describe Group, Describe TransactionalId];
         18 ApiVersions 0..=5 from client error each
             needs [];
-        22 InitProducerId 0..=5 from client error code
+        22 InitProducerId 0..=5 from client error each
             needs [Write TransactionalId];
         24 AddPartitionsToTxn 0..=5 from any error each
             needs [Write TransactionalId, Write Topic];

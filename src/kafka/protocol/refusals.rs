@@ -161,6 +161,16 @@ impl Refuse for ProduceRequest {
     }
 }
 
+impl Refuse for InitProducerIdRequest {
+    type Answer = InitProducerIdResponse;
+
+    fn refuse(&self, _: i16, error: ErrorCode, _: &str) -> InitProducerIdResponse {
+        InitProducerIdResponse::default()
+            .with_error_code(error.code())
+            .with_producer_epoch(-1)
+    }
+}
+
 impl Refuse for TxnOffsetCommitRequest {
     type Answer = TxnOffsetCommitResponse;
 

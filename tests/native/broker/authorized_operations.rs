@@ -1,5 +1,4 @@
-//! What clients are told they may do: everything, as by Apache Kafka without an authorizer; but
-//! there are no transactions.
+//! What clients are told they may do: everything, as by Apache Kafka without an authorizer.
 
 use crate::support::Bench;
 use tabmq_base::types::BrokerId;

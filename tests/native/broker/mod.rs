@@ -1,6 +1,7 @@
 //! Brokers in virtual time, driven by raw requests.
 
 mod acked_records_survive;
+mod acls;
 mod answers_to_readers;
 mod authorized_operations;
 mod broken_records_are_refused;

@@ -15,7 +15,7 @@ use tabmq_protocol::frame::FrameReader;
 use tabmq_protocol::messages::*;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
 use tabmq_protocol::{ApiKey, Request, Response, StrBytes, batch, decode_response, encode_request};
-use tabmq_sim::{Latencies, ToClient, World};
+use tabmq_sim::{ClientConn, Latencies, ToClient, World};
 
 pub const START: Instant = Instant(1_800_000_000_000);
 
@@ -130,8 +130,20 @@ impl Bench {
         version: i16,
         requests: Vec<Request>,
     ) -> Vec<Response> {
-        let (key, count): (ApiKey, _) = (requests[0].key(), requests.len());
         let conn = self.world.connect(broker);
+        let responses = self.ask_on(conn, version, requests);
+        self.world.disconnect(conn);
+        responses
+    }
+
+    /// Like `ask_all`, on a connection that stays open.
+    pub fn ask_on(
+        &mut self,
+        conn: ClientConn,
+        version: i16,
+        requests: Vec<Request>,
+    ) -> Vec<Response> {
+        let (key, count): (ApiKey, _) = (requests[0].key(), requests.len());
         for (at, request) in requests.into_iter().enumerate() {
             if at > 0 {
                 self.world.run_for(Duration::from_millis(1));
@@ -157,7 +169,6 @@ impl Bench {
                     .map(|frame| decode_response(key, version, frame.unwrap()).unwrap().1),
             );
             if responses.len() == count {
-                self.world.disconnect(conn);
                 return responses;
             }
             assert!(self.world.step(until), "{key:?} v{version}: no answer");

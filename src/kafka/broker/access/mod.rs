@@ -184,7 +184,12 @@ impl Broker {
             items::name_all(fetch, self.shares.session_partitions(fetch));
         }
         let (failures, refusal) = requests::check(&rights, context.version, body);
-        self.access.served.get_mut(&context.token)?.failures = failures;
+        if refusal.is_some() && failures.is_empty() {
+            // The refusal only repeats the request, so `finish` must not shorten it.
+            self.access.served.remove(&context.token);
+        } else if let Some(request) = self.access.served.get_mut(&context.token) {
+            request.failures = failures;
+        }
         refusal.map(|error| {
             let message = requests::message_of(error).unwrap_or_default();
             items::refusal(body, context.version, error, message)

@@ -50,6 +50,18 @@ pub(super) fn check(
         ApiKey::DescribeAcls | ApiKey::CreateAcls | ApiKey::DeleteAcls => Vec::new(),
         ApiKey::DeleteTopics => take_out(&|target| check_deletion(rights, target)),
         ApiKey::AddPartitionsToTxn if version >= BATCHED_VERSION => Vec::new(),
+        // Only the incremental API changes loggers.
+        ApiKey::AlterConfigs => take_out(&|target| match target.config {
+            Some((Resource::BROKER_LOGGER, _)) => Err(ErrorCode::InvalidRequest),
+            _ => check_item(rights, target),
+        }),
+        // As in Kafka, the response has the id even of a refused topic.
+        ApiKey::AlterShareGroupOffsets => take_out(&|target| {
+            if let Some(topic) = &mut target.topic {
+                topic.id = rights.topic_id(&topic.name).unwrap_or_default();
+            }
+            check_item(rights, target)
+        }),
         _ => take_out(&|target| check_item(rights, target)),
     };
     if api != ApiKey::AddPartitionsToTxn || failures.is_empty() {
@@ -205,7 +217,7 @@ fn check_deletion(rights: &Rights<'_>, target: &mut Target) -> Result<(), ErrorC
         );
     }
     if rights.allows(Operation::Describe, Topic, &name) {
-        if !rights.has_partition(&name, 0) {
+        if rights.topic_id(&name).is_none() {
             return Err(ErrorCode::UnknownTopicOrPartition);
         }
         topic.name = name.into();

@@ -146,6 +146,10 @@ impl<'a> Rights<'a> {
         }
     }
 
+    pub(super) fn topic_id(&self, name: &str) -> Option<Uuid> {
+        Some(self.image.topic_id(&TopicName::from(name))?.0)
+    }
+
     pub(super) fn has_partition(&self, topic: &str, index: i32) -> bool {
         let found = self.image.topic_named(&TopicName::from(topic));
         found.is_some_and(|(id, _)| self.image.partition(id, index.into()).is_some())

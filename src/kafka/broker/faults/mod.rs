@@ -227,10 +227,14 @@ impl Broker {
                 .find(|(rule, _)| !is_whole_topic && is_for(rule));
             found.map(|(_, error)| (*error, Some(MESSAGE)))
         });
-        // A session would lack the partitions that were taken out, and the client would never get
-        // their records. As in Kafka, a fetch does not wait if a partition has an error.
-        if let Request::Fetch(fetch) = body {
-            (fetch.session_epoch, fetch.max_wait_ms) = (-1, 0);
+
+        // As in Kafka, a fetch does not wait if a partition has an error.
+        match body {
+            // A session would lack the partitions that were taken out, and the client would never
+            // get their records.
+            Request::Fetch(fetch) => (fetch.session_epoch, fetch.max_wait_ms) = (-1, 0),
+            Request::ShareFetch(fetch) => fetch.max_wait_ms = 0,
+            _ => {}
         }
         failures
     }

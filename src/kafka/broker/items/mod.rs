@@ -42,15 +42,17 @@ pub(crate) fn take_out(
     requests::retain_batched(body, &mut keep);
     requests::retain_partitions(body, &mut keep);
 
-    // The partitions stay in the session. As in Kafka, the fetch does not wait.
     if let Request::ShareFetch(fetch) = body
         && !failures.is_empty()
     {
+        if fetch.topics.is_empty() {
+            fetch.max_wait_ms = 0;
+        }
+        // The partitions stay in the session.
         name_all(
             fetch,
             failures.iter().filter_map(|it| it.target.log()).collect(),
         );
-        fetch.max_wait_ms = 0;
     }
     failures
 }

@@ -145,7 +145,7 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
         Response::TxnOffsetCommit(it) => {
             entry!(it.topics, [name; topic_id], partitions.partition_index, error_code: code);
         }
-        Response::OffsetDelete(it) => {
+        Response::OffsetDelete(it) if it.error_code == 0 => {
             entry!(it.topics, [name;], partitions.partition_index, error_code: code)
         }
         // Each version has only one of the two lists on the wire.

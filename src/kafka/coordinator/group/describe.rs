@@ -53,6 +53,7 @@ impl GroupCoordinator {
                 false => i32::MIN,
             };
             match described {
+                Ok(described) if described.error_code != 0 => described,
                 Ok(described) => described.with_authorized_operations(operations),
                 Err(error) => described_error(name, error),
             }

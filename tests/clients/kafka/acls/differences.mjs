@@ -21,6 +21,13 @@ const DIFFERENCES = [
     ],
   },
   {
+    reason: 'A number with a leading zero is octal to some programs, so tabmq refuses such a range.',
+    answers: [
+      [/^CreateAcls 3 with the host 010\./, '{results=[{} {errorCode=InvalidRequest}]}'],
+      [/^DeleteAcls 3 of all, after the host 010\./, `{filterResults=[{matchingAcls=[${NEIGHBOUR}]}]}`],
+    ],
+  },
+  {
     reason: 'If no partition needs an election, Kafka still lists each topic, without partitions.',
     answers: [[/^ElectLeaders 2 of all: \{replicaElectionResults=/, '{}']],
   },
