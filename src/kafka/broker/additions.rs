@@ -25,8 +25,8 @@ impl WaitingAdditions {
     }
 }
 
-/// True for a leader's request to add partitions to a transaction that is still ending. Only
-/// brokers fill `transactions`, so a client's request never waits.
+/// True for a leader's request to add partitions to a transaction that is still ending. The
+/// versions that clients use have no `transactions`, and never wait.
 fn must_wait(coordinator: &TransactionCoordinator, request: &AddPartitionsToTxnRequest) -> bool {
     matches!(&request.transactions[..], [txn] if !txn.verify_only && coordinator.is_ending(&txn.transactional_id))
 }

@@ -14,7 +14,7 @@ use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
 
 use super::log_queries::LogQuery;
-use super::propagation::{Propagation, waits_for_propagation};
+use super::propagation::{Propagation, wait_for_propagation};
 use super::{Broker, RequestContext};
 
 const NOT_CONTROLLER: &str = "This broker is not the active controller.";
@@ -196,12 +196,11 @@ impl Broker {
             self.control.propagation.replayed.insert(broker, offset);
         }
 
-        let must_propagate = waits_for_propagation(&request);
+        let wait = wait_for_propagation(&request);
         let decision = request.serve_by(&mut self.control.controller, context);
-        let token = if must_propagate {
-            self.after_propagation(token, &decision.records)
-        } else {
-            token
+        let token = match wait {
+            Some(wait) => self.after_propagation(token, &decision.records, wait),
+            None => token,
         };
         self.commit(now, Some((token, refusal)), decision);
     }

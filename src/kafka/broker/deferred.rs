@@ -28,6 +28,7 @@ use tabmq_protocol::messages::{self, FetchRequest, ProduceRequest};
 use tabmq_protocol::{ErrorCode, Request, Response};
 
 use super::connections::Conn;
+use super::metadata::FIND_BATCHED;
 use super::{Broker, RequestContext};
 
 /// The longest wait. It is short, because a client may have a short request timeout, and because a
@@ -239,6 +240,12 @@ impl Broker {
     fn begin_wait(&mut self, context: &RequestContext, request: &Request) -> Option<Wait> {
         let wait = match request {
             Request::Metadata(request) => Wait::Topics(self.create_named_topics(context, request)),
+            // The authorizer may have taken out all keys.
+            Request::FindCoordinator(request)
+                if context.version >= FIND_BATCHED && request.coordinator_keys.is_empty() =>
+            {
+                return None;
+            }
             Request::FindCoordinator(request) => Wait::Topics(vec![
                 self.create_coordinators_topic(context.now, request.key_type)?,
             ]),

@@ -298,13 +298,14 @@ impl Broker {
             token,
             version,
             client.unwrap_or_default(),
-            rights.is_limited().then_some(&may_describe),
+            self.access.has_rules().then_some(&may_describe),
             request,
         );
     }
 
     /// Emits an event with the offsets at which a client reads partitions that this broker leads.
-    fn report_fetch_positions(&mut self, client_id: &str, fetch: &FetchRequest) {
+    fn report_fetch_positions(&mut self, token: ReplyToken, client_id: &str, fetch: &FetchRequest) {
+        let rights = self.access.rights(&self.image, token);
         for fetch_topic in &fetch.topics {
             let found = match fetch_topic.topic.is_empty() {
                 true => self.image.topic(TopicId(fetch_topic.topic_id)),
@@ -313,7 +314,11 @@ impl Broker {
                     .topic_named(&TopicName::from(fetch_topic.topic.as_str()))
                     .map(|(_, topic)| topic),
             };
-            let Some(topic) = found else { continue };
+            let Some(topic) =
+                found.filter(|it| rights.lists(ResourceType::Topic, it.name.as_str()))
+            else {
+                continue;
+            };
 
             for fetch_partition in &fetch_topic.partitions {
                 let partition = PartitionIndex(fetch_partition.partition);
@@ -475,7 +480,7 @@ impl Serve<FetchRequest, RequestContext, ()> for Broker {
         }
 
         if let Some(client) = &client {
-            self.report_fetch_positions(&client.client_id, &request);
+            self.report_fetch_positions(token, &client.client_id, &request);
             if !self.image.quotas().is_empty() {
                 let bytes_max =
                     fetch_bytes_max(&self.image, &self.user_of(token), &client.client_id);

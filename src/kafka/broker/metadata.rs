@@ -26,7 +26,7 @@ use tabmq_share::share_key;
 use super::{Broker, Origin, RequestContext};
 
 /// The first version in which a FindCoordinator request may have several keys.
-const BATCHED_VERSION: i16 = 4;
+pub(super) const FIND_BATCHED: i16 = 4;
 /// The first version in which a topic may be named by its id alone. Requests have the field from
 /// version 10 on, but Kafka refuses its use before 12.
 const BY_ID_VERSION: i16 = 12;
@@ -387,7 +387,7 @@ impl Broker {
         version: i16,
         request: &FindCoordinatorRequest,
     ) {
-        let keys = match version < BATCHED_VERSION {
+        let keys = match version < FIND_BATCHED {
             true => vec![request.key.clone()],
             false => request.coordinator_keys.clone(),
         };
@@ -415,7 +415,7 @@ impl Broker {
 
         let response = FindCoordinatorResponse::default();
         let response = match coordinators.pop() {
-            Some(only) if version < BATCHED_VERSION => response
+            Some(only) if version < FIND_BATCHED => response
                 .with_error_code(only.error_code)
                 .with_error_message(only.error_message)
                 .with_node_id(only.node_id)

@@ -27,7 +27,7 @@ const ACCESS_WAIT_MAX: Duration = Duration::from_secs(2);
 pub(super) struct Propagation {
     /// The offset in each broker's last heartbeat.
     pub replayed: SortedMap<BrokerId, Offset>,
-    /// The end of the last change of topics or configs.
+    /// The end of the last change that the brokers report.
     last_change: Offset,
     /// The replies that wait, oldest first.
     held: Vec<HeldReply>,
@@ -58,22 +58,22 @@ impl Propagation {
     }
 }
 
-/// True if the response to this request waits for the brokers.
-pub(super) fn waits_for_propagation(request: &ControllerRequest) -> bool {
-    matches!(
-        request,
+/// How long the response to this request waits for the brokers at most. `None` if it does not wait.
+pub(super) fn wait_for_propagation(request: &ControllerRequest) -> Option<Duration> {
+    match request {
         ControllerRequest::CreateTopics(_)
-            | ControllerRequest::CreatePartitions(_)
-            | ControllerRequest::DeleteTopics(_)
-            | ControllerRequest::AlterConfigs(_)
-            | ControllerRequest::IncrementalAlterConfigs(_)
-            | ControllerRequest::AlterUserScramCredentials(_)
-            | ControllerRequest::CreateAcls(_)
-            | ControllerRequest::DeleteAcls(_)
-    )
+        | ControllerRequest::CreatePartitions(_)
+        | ControllerRequest::DeleteTopics(_)
+        | ControllerRequest::AlterConfigs(_)
+        | ControllerRequest::IncrementalAlterConfigs(_) => Some(WAIT_MAX),
+        ControllerRequest::AlterUserScramCredentials(_)
+        | ControllerRequest::CreateAcls(_)
+        | ControllerRequest::DeleteAcls(_) => Some(ACCESS_WAIT_MAX),
+        _ => None,
+    }
 }
 
-/// True for the records that the requests of `waits_for_propagation` write.
+/// True for the records that the requests of `wait_for_propagation` write.
 pub(super) fn is_propagated_record(record: &MetadataRecord) -> bool {
     matches!(
         record,
@@ -100,16 +100,9 @@ impl Broker {
         &mut self,
         outer: ReplyToken,
         records: &[MetadataRecord],
+        wait: Duration,
     ) -> ReplyToken {
         let log_end = Offset(self.quorum.log_end_offset().0 + records.len() as i64);
-        if records.first().is_some_and(changes_access) {
-            return self.token(Origin::Propagating {
-                outer,
-                end: log_end,
-                wait: ACCESS_WAIT_MAX,
-            });
-        }
-
         let propagation = &mut self.control.propagation;
         if records.iter().any(is_propagated_record) {
             propagation.last_change = log_end;
@@ -118,14 +111,10 @@ impl Broker {
         // A request that changes nothing waits too: another one may just have created the same
         // topic.
         let end = propagation.last_change.min(log_end);
-        if self.has_lost_a_broker() {
+        if wait == WAIT_MAX && self.has_lost_a_broker() {
             return outer;
         }
-        self.token(Origin::Propagating {
-            outer,
-            end,
-            wait: WAIT_MAX,
-        })
+        self.token(Origin::Propagating { outer, end, wait })
     }
 
     /// True if an active broker has no connection, so that waiting for it would be in vain.

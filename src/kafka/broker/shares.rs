@@ -10,7 +10,7 @@ use tabmq_protocol::messages::{
 use tabmq_share::{Context, MissingTopic, Shares};
 
 use super::connections::Conn;
-use super::{Broker, RequestContext};
+use super::{Broker, RequestContext, items};
 
 impl Broker {
     /// Calls the share groups, and then creates the topics that they lack.
@@ -72,14 +72,25 @@ impl Broker {
 
 impl Serve<ShareFetchRequest, RequestContext, ()> for Broker {
     fn serve(&mut self, request: ShareFetchRequest, context: RequestContext) {
-        let refused = self.access.failures(context.token);
-        let failures = refused.iter().chain(self.faults.failures(context.token));
-        let skipped = failures.filter_map(|it| it.target.log()).collect();
+        let token = context.token;
+        let failures = [self.access.failures(token), self.faults.failures(token)];
+        let is_limited = self.access.rights(&self.image, token).is_limited();
+        // In both cases the request names all partitions that its session had.
+        let only = (is_limited || !failures[1].is_empty()).then(|| {
+            let mut only = items::named_partitions(&request);
+            for log in failures
+                .into_iter()
+                .flatten()
+                .filter_map(|it| it.target.log())
+            {
+                only.remove(&log);
+            }
+            only
+        });
+
         let now = context.now;
         let requester = self.requester_of(context);
-        self.with_shares(now, |shares, cx| {
-            shares.fetch(cx, requester, request, skipped)
-        });
+        self.with_shares(now, |shares, cx| shares.fetch(cx, requester, request, only));
     }
 }
 

@@ -163,7 +163,7 @@ impl Shares {
             let Some((_, _, high_watermark)) = cx
                 .replicas
                 .led(log)
-                .filter(|_| !fetch.skipped.contains(&log))
+                .filter(|_| fetch.only.as_ref().is_none_or(|only| only.contains(&log)))
             else {
                 still_candidates.push(log);
                 continue;

@@ -148,8 +148,9 @@ struct Fetch {
     records_max: i64,
     batch_size: i64,
     is_strict_limit: bool,
-    /// Partitions of its session from which it takes no records.
-    skipped: SortedSet<LogId>,
+    /// The partitions of its session from which it may take records. `None` for all, including
+    /// those that join the session while it waits.
+    only: Option<SortedSet<LogId>>,
     /// While it waits for reads: the partitions with records, and their high watermarks when it
     /// began to wait. It does not wait for later records.
     reading: Vec<(ShareKey, i64)>,

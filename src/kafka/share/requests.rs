@@ -107,16 +107,16 @@ fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
 }
 
 impl Shares {
-    /// Takes a ShareFetch. `tick` answers it, unless it is refused. It acquires no records of the
-    /// partitions `skipped`.
+    /// Takes a ShareFetch. `tick` answers it, unless it is refused. With `only`, it acquires
+    /// records of no other partitions.
     pub fn fetch(
         &mut self,
         cx: &mut Context<'_>,
         requester: Requester,
         request: ShareFetchRequest,
-        skipped: Vec<LogId>,
+        only: Option<SortedSet<LogId>>,
     ) {
-        match self.accept_share_fetch(cx, &requester, &request, skipped) {
+        match self.accept_share_fetch(cx, &requester, &request, only) {
             Ok(waiting) => self.park(requester.token, waiting),
             Err((error, message)) => cx.turn.fx.reply(
                 requester.token,
@@ -252,7 +252,7 @@ impl Shares {
         cx: &Context<'_>,
         requester: &Requester,
         request: &ShareFetchRequest,
-        skipped: Vec<LogId>,
+        only: Option<SortedSet<LogId>>,
     ) -> Result<PendingRequest, Refusal> {
         let session =
             self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
@@ -307,7 +307,7 @@ impl Shares {
             records_max: request.max_records.into(),
             batch_size: request.batch_size.into(),
             is_strict_limit: request.share_acquire_mode == RECORD_LIMIT_MODE,
-            skipped: skipped.into_iter().collect(),
+            only,
             reading: Vec::new(),
             found: Vec::new(),
         };

@@ -34,7 +34,7 @@ impl BrokerHost {
     }
 
     /// Asks the authorizer about a user of another port. The operation and the type have Kafka's
-    /// numbers.
+    /// numbers. Returns nothing while the broker does not know the current ACLs.
     #[wasm_bindgen(js_name = isAllowed)]
     pub fn is_allowed(
         &self,
@@ -43,8 +43,8 @@ impl BrokerHost {
         operation: i8,
         resource_type: i8,
         name: &str,
-    ) -> bool {
-        let mut is_allowed = false;
+    ) -> Option<bool> {
+        let mut is_allowed = None;
         if let Some(action) =
             Operation::from_code(operation).zip(ResourceType::from_code(resource_type))
         {

@@ -53,6 +53,11 @@ impl Access {
         self.policy.has_authorizer
     }
 
+    /// False if everyone may do everything.
+    pub(super) fn has_rules(&self) -> bool {
+        self.policy.has_authorizer || self.policy.hidden_streams.is_some()
+    }
+
     /// Notes who has sent a request. Its connection may be gone before it is served.
     pub(super) fn begin(
         &mut self,
@@ -62,7 +67,7 @@ impl Access {
         conn: Conn,
     ) {
         if let Conn::Client(connection) = conn
-            && self.policy.has_rules()
+            && self.has_rules()
             && connections.is_external(conn)
         {
             let address = connections.host(conn).trim_start_matches('/');
@@ -113,8 +118,8 @@ impl Access {
 }
 
 impl Broker {
-    /// Checks a client as this user, until it logs in as another. Call it right after
-    /// `Input::Opened`.
+    /// Ends the trust in a client, and checks it as this user until it logs in as another. Call it
+    /// right after `Input::Opened`.
     pub fn set_user(&mut self, conn: Conn, user: String) {
         self.connections.logged_in(conn, user);
     }
@@ -126,7 +131,7 @@ impl Broker {
         self.rights_changed();
     }
 
-    /// Asks the authorizer about a user who comes through a port of the host. False while the
+    /// Asks the authorizer about a user who comes through a port of the host. `None` while the
     /// broker does not know the current ACLs.
     pub fn is_allowed(
         &mut self,
@@ -135,17 +140,17 @@ impl Broker {
         address: &str,
         (operation, resource_type): (Operation, ResourceType),
         name: &str,
-    ) -> bool {
+    ) -> Option<bool> {
         let who = identity(user, address);
         let policy = &self.access.policy;
         if policy.needs_acls(&who) && !self.has_current_metadata() {
-            return false;
+            return None;
         }
 
         let action = (operation, resource_type, name);
         let is_allowed = policy.check(self.image.acls(), &who, action, "");
         self.settle(now);
-        is_allowed
+        Some(is_allowed)
     }
 
     pub(super) fn rights_changed(&mut self) {

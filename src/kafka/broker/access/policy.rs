@@ -9,6 +9,9 @@ use tabmq_protocol::acl::ResourceType;
 
 use super::denials::{Action, Denials};
 
+/// Has the plan of a running restore. After a crash, the host deletes the topics that it names.
+const RESTORE_TOPIC: &str = "__tabmq_restore";
+
 /// The rules that a broker applies beside the ACLs.
 #[derive(Clone)]
 pub(super) struct Policy {
@@ -47,25 +50,22 @@ impl Policy {
         }
     }
 
-    /// False if everyone may do everything.
-    pub(super) fn has_rules(&self) -> bool {
-        self.has_authorizer || self.hidden_streams.is_some()
-    }
-
     /// True if the ACLs decide what `who` may do.
     pub(super) fn needs_acls(&self, who: &Identity) -> bool {
         self.has_authorizer && !self.super_users.contains(&who.principal)
     }
 
-    pub(super) fn hides(&self, topic: &str) -> bool {
-        self.hidden_streams.as_ref().is_some_and(|streams| {
+    /// True if no ACL can give `who` a right on this topic.
+    pub(super) fn hides(&self, who: &Identity, topic: &str) -> bool {
+        let is_of_queues = self.hidden_streams.as_ref().is_some_and(|streams| {
             topic == "__queues" || topic.starts_with("amq.stream.") || streams.contains(topic)
-        })
+        });
+        is_of_queues || (topic == RESTORE_TOPIC && self.needs_acls(who))
     }
 
     pub(super) fn allows(&self, acls: &Acls, who: &Identity, action: Action<'_>) -> bool {
         let (operation, resource_type, name) = action;
-        if resource_type == ResourceType::Topic && self.hides(name) {
+        if resource_type == ResourceType::Topic && self.hides(who, name) {
             return false;
         }
         !self.needs_acls(who)
@@ -77,7 +77,8 @@ impl Policy {
     /// Like `allows`, and reports a refusal that an ACL could lift.
     pub(super) fn check(&self, acls: &Acls, who: &Identity, action: Action<'_>, api: &str) -> bool {
         let is_allowed = self.allows(acls, who, action);
-        if !is_allowed && !matches!(action, (_, ResourceType::Topic, name) if self.hides(name)) {
+        if !is_allowed && !matches!(action, (_, ResourceType::Topic, name) if self.hides(who, name))
+        {
             self.denials.borrow_mut().report(who, action, api);
         }
         is_allowed

@@ -1,7 +1,7 @@
 //! Checks a request before it is served, as Kafka's `KafkaApis` and `ControllerApis` do. The check
 //! comes before any look-up, so a refusal does not tell whether a resource exists.
 
-use tabmq_base::config::KeyType;
+use tabmq_base::config::{InternalTopic, KeyType};
 use tabmq_controller::Resource;
 use tabmq_protocol::acl::ResourceType::{Cluster, Group, Topic, TransactionalId};
 use tabmq_protocol::acl::{CLUSTER_NAME, Operation, ResourceType};
@@ -11,10 +11,10 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request};
 
 use super::rights::Rights;
 use crate::items::{self, Failure, Target};
+use crate::metadata::FIND_BATCHED;
 
-/// The first version of FindCoordinator and of AddPartitionsToTxn with a list of keys. Only brokers
-/// send the latter.
-const BATCHED_VERSION: i16 = 4;
+/// The first version of AddPartitionsToTxn that only brokers send.
+const ADD_BY_BROKER: i16 = 4;
 /// The first version of FindCoordinator that knows share groups.
 const SHARE_KEY_VERSION: i16 = 6;
 /// The first version of OffsetFetch with a list of groups.
@@ -36,44 +36,59 @@ pub(super) fn check(
     }
 
     let api = body.key();
-    let mut take_out = |error_of: &dyn Fn(&mut Target) -> Result<(), ErrorCode>| {
-        items::take_out(body, &mut |target| {
-            let error = error_of(target).err()?;
-            target.at = Target::LAST;
-            Some((error, message_of(error)))
-        })
-    };
     let mut failures = match api {
         // Their handlers check each topic.
         ApiKey::Fetch | ApiKey::Metadata | ApiKey::DescribeTopicPartitions => Vec::new(),
         // The names in ACLs are not accessed.
         ApiKey::DescribeAcls | ApiKey::CreateAcls | ApiKey::DeleteAcls => Vec::new(),
-        ApiKey::DeleteTopics => take_out(&|target| check_deletion(rights, target)),
-        ApiKey::AddPartitionsToTxn if version >= BATCHED_VERSION => Vec::new(),
+        ApiKey::DeleteTopics => take_out(body, &|target| check_deletion(rights, target)),
+        ApiKey::AddPartitionsToTxn if version >= ADD_BY_BROKER => Vec::new(),
+        ApiKey::AddPartitionsToTxn => take_out(body, &|target| {
+            let topic = target.topic.as_ref();
+            require(
+                topic.is_none_or(|it| InternalTopic::named(&it.name).is_none()),
+                Topic,
+            )?;
+            check_item(rights, target)
+        }),
         // Only the incremental API changes loggers.
-        ApiKey::AlterConfigs => take_out(&|target| match target.config {
+        ApiKey::AlterConfigs => take_out(body, &|target| match target.config {
             Some((Resource::BROKER_LOGGER, _)) => Err(ErrorCode::InvalidRequest),
             _ => check_item(rights, target),
         }),
         // As in Kafka, the response has the id even of a refused topic.
-        ApiKey::AlterShareGroupOffsets => take_out(&|target| {
+        ApiKey::AlterShareGroupOffsets => take_out(body, &|target| {
             if let Some(topic) = &mut target.topic {
                 topic.id = rights.topic_id(&topic.name).unwrap_or_default();
             }
             check_item(rights, target)
         }),
-        _ => take_out(&|target| check_item(rights, target)),
+        _ => take_out(body, &|target| check_item(rights, target)),
     };
     if api != ApiKey::AddPartitionsToTxn || failures.is_empty() {
         return (failures, None);
     }
 
     // A transaction gets all of the partitions, or none.
-    failures.extend(items::take_out(body, &mut |target| {
-        let exists = rights.has_partition(&target.topic.as_ref()?.name, target.partition?);
-        (!exists).then_some((ErrorCode::UnknownTopicOrPartition, None))
+    failures.extend(take_out(body, &|target| {
+        let named = target.topic.as_ref().zip(target.partition);
+        let exists = named.is_none_or(|(topic, index)| rights.has_partition(&topic.name, index));
+        exists.ok_or(ErrorCode::UnknownTopicOrPartition)
     }));
     (failures, Some(ErrorCode::OperationNotAttempted))
+}
+
+fn take_out(
+    body: &mut Request,
+    check: &dyn Fn(&mut Target) -> Result<(), ErrorCode>,
+) -> Vec<Failure> {
+    items::take_out(body, &mut |target| {
+        let error = check(target).err()?;
+        // Kafka does not keep their order either, and appending many items takes linear time.
+        target.at = Target::LAST;
+        target.partition_at = Target::LAST;
+        Some((error, message_of(error)))
+    })
 }
 
 /// The message that goes with an error.
@@ -105,13 +120,13 @@ fn check_resource(
 fn check_whole(rights: &Rights<'_>, version: i16, body: &Request) -> Result<(), ErrorCode> {
     let as_broker = || require(rights.check_cluster(Operation::ClusterAction), Cluster);
     let transactional_id: Option<&str> = match body {
-        // The cluster is one of their items, if any. `only_group` takes a batch without entries
-        // for an older request.
+        // The cluster is one of their items, if any.
         Request::DescribeConfigs(_)
         | Request::AlterConfigs(_)
         | Request::IncrementalAlterConfigs(_) => {
             return Ok(());
         }
+        // `only_group` would take a batch without entries for an older request.
         Request::OffsetFetch(_) if version >= OFFSET_FETCH_BATCHED => return Ok(()),
         Request::FindCoordinator(it) if it.key_type == KeyType::Share as i8 => {
             return if version < SHARE_KEY_VERSION {
@@ -120,9 +135,9 @@ fn check_whole(rights: &Rights<'_>, version: i16, body: &Request) -> Result<(), 
                 as_broker()
             };
         }
-        Request::FindCoordinator(_) if version >= BATCHED_VERSION => return Ok(()),
+        Request::FindCoordinator(_) if version >= FIND_BATCHED => return Ok(()),
         Request::FindCoordinator(it) if it.key_type == KeyType::Transaction as i8 => Some(&it.key),
-        Request::AddPartitionsToTxn(_) if version >= BATCHED_VERSION => return as_broker(),
+        Request::AddPartitionsToTxn(_) if version >= ADD_BY_BROKER => return as_broker(),
         Request::AddPartitionsToTxn(it) => Some(&it.v3_and_below_transactional_id),
         Request::InitProducerId(it) => match &it.transactional_id {
             Some(id) => Some(id),

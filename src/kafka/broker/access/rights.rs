@@ -102,7 +102,10 @@ impl<'a> Rights<'a> {
     }
 
     fn is_hidden(&self, resource_type: ResourceType, name: &str) -> bool {
-        resource_type == ResourceType::Topic && self.caller.is_some() && self.policy.hides(name)
+        resource_type == ResourceType::Topic
+            && self
+                .caller
+                .is_some_and(|it| self.policy.hides(&it.identity, name))
     }
 
     /// True if the request may name this resource.
@@ -146,8 +149,10 @@ impl<'a> Rights<'a> {
         }
     }
 
+    /// `None` if the topic is missing or hidden.
     pub(super) fn topic_id(&self, name: &str) -> Option<Uuid> {
-        Some(self.image.topic_id(&TopicName::from(name))?.0)
+        let id = self.image.topic_id(&TopicName::from(name))?;
+        (!self.is_hidden(ResourceType::Topic, name)).then_some(id.0)
     }
 
     pub(super) fn has_partition(&self, topic: &str, index: i32) -> bool {

@@ -10,10 +10,10 @@ mod target;
 use tabmq_effects::Reply;
 use tabmq_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use tabmq_protocol::messages::{FetchRequest, FetchResponse};
-use tabmq_protocol::{ErrorCode, Request};
+use tabmq_protocol::{ErrorCode, Request, Response};
 
 pub(crate) use requests::{only_group, targets};
-pub(crate) use share_fetch::name_all;
+pub(crate) use share_fetch::{name_all, named_partitions};
 pub(crate) use target::{Failure, Target, Topic};
 
 /// An item's error and its message, or `None` to keep the item.
@@ -59,13 +59,19 @@ pub(crate) fn take_out(
 
 /// Adds the items that were taken out of a request to its reply.
 pub(crate) fn put_back(reply: &mut Reply, failures: &[Failure]) {
-    match (&mut *reply, failures.first()) {
-        (Reply::Response(response), _) => {
-            failures.iter().for_each(|it| responses::add(response, it))
+    let Some(first) = failures.first() else {
+        return;
+    };
+    match reply {
+        Reply::Response(response) => {
+            if let Response::ShareFetch(fetch) = response {
+                share_fetch::omit_failed(fetch, failures);
+            }
+            failures.iter().for_each(|it| responses::add(response, it));
         }
         // As in Kafka, a producer with acks=0 learns of an error by losing its connection.
-        (Reply::None, Some(failure)) => *reply = Reply::Close(failure.error),
-        _ => {}
+        Reply::None => *reply = Reply::Close(first.error),
+        Reply::Close(_) => {}
     }
 }
 

@@ -129,8 +129,8 @@ pub(crate) fn retain_batched(request: &mut Request, keep: Keep<'_>) {
 }
 
 /// Visits the partitions of a request, and its topics without partitions. A topic is removed with
-/// its last partition. Those of Metadata, DescribeTopicPartitions, config resources and ACLs are
-/// visited, but never removed.
+/// its last partition. The topics of Metadata, DescribeTopicPartitions and ACLs are only visited,
+/// and so are config resources, which `retain_batched` removes.
 pub(crate) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
     let mut visitor = Visitor {
         keep,

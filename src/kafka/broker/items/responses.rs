@@ -170,13 +170,6 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
             }
         }
         Response::ShareFetch(it) => {
-            // The session still has the partition, so the broker may have reported another error
-            // for it.
-            for topic_response in it.responses.iter_mut().filter(|it| it.topic_id == topic.id) {
-                topic_response
-                    .partitions
-                    .retain(|it| it.partition_index != index);
-            }
             let acknowledge_code = if *has_acknowledgements { code } else { 0 };
             // The default would name broker 0 as the new leader.
             let unknown_leader = share_fetch_response::LeaderIdAndEpoch {

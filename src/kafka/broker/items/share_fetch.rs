@@ -5,13 +5,15 @@
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LogId, PartitionIndex, TopicId};
 use tabmq_protocol::Request;
-use tabmq_protocol::messages::ShareFetchRequest;
 use tabmq_protocol::messages::share_fetch_request::{FetchPartition, FetchTopic};
+use tabmq_protocol::messages::{ShareFetchRequest, ShareFetchResponse};
+
+use super::target::Failure;
 
 /// Makes the request name these partitions too. Naming a partition that is in the session changes
 /// nothing.
 pub(crate) fn name_all(fetch: &mut ShareFetchRequest, logs: Vec<LogId>) {
-    let named: SortedSet<LogId> = partitions(fetch).map(|(log, _)| log).collect();
+    let named = named_partitions(fetch);
     for log in logs.into_iter().filter(|log| !named.contains(log)) {
         let partition = FetchPartition::default().with_partition_index(log.partition.0);
         match fetch
@@ -27,6 +29,27 @@ pub(crate) fn name_all(fetch: &mut ShareFetchRequest, logs: Vec<LogId>) {
             ),
         }
     }
+}
+
+pub(crate) fn named_partitions(fetch: &ShareFetchRequest) -> SortedSet<LogId> {
+    partitions(fetch).map(|(log, _)| log).collect()
+}
+
+/// Removes the failed partitions from a response. The session still has them, so the broker may have
+/// reported other errors for them.
+pub(super) fn omit_failed(response: &mut ShareFetchResponse, failures: &[Failure]) {
+    let failed: SortedSet<LogId> = failures.iter().filter_map(|it| it.target.log()).collect();
+    response.responses.retain_mut(|topic| {
+        let topic_id = TopicId(topic.topic_id);
+        topic.partitions.retain(|it| {
+            let partition = PartitionIndex(it.partition_index);
+            !failed.contains(&LogId {
+                topic_id,
+                partition,
+            })
+        });
+        !topic.partitions.is_empty()
+    });
 }
 
 /// The partitions for which a ShareFetch has acknowledgements.

@@ -37,7 +37,7 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    /// As `at`: after all others. The topic's partitions must then fail together.
+    /// As a position: after all others. The topic's partitions must then fail together.
     pub(crate) const LAST: usize = usize::MAX;
 
     pub(crate) fn log(&self) -> Option<LogId> {

@@ -11,8 +11,8 @@ use tabmq_base::time::Instant;
 use tabmq_base::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName, Uuid};
 use tabmq_controller::MetadataImage;
 use tabmq_effects::{Reply, ReplyToken};
-use tabmq_protocol::Response;
 use tabmq_protocol::messages::{FetchRequest, ListOffsetsRequest};
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::{CLOSED_MAX, topic_in_request};
 use crate::connections::Connections;
@@ -71,6 +71,8 @@ struct Position {
     left_at: Option<Instant>,
     /// True if the client had asked this leader for an offset before it got records.
     has_looked_up: bool,
+    /// True if the last response has said that the client may not read the partition.
+    is_refused: bool,
     first_delivery: Option<Delivery>,
     last_delivery: Option<Delivery>,
 }
@@ -111,6 +113,7 @@ impl Position {
             first_fetched_at: date,
             left_at: None,
             has_looked_up: false,
+            is_refused: false,
             first_delivery: None,
             last_delivery: None,
         }
@@ -217,7 +220,7 @@ impl Readers {
             let lookups = self.lookups.get(&reader.client_id);
             for topic in reader.topics.values() {
                 for (partition, position) in &topic.positions {
-                    if !is_open && position.last_delivery.is_none() {
+                    if (!is_open || position.is_refused) && position.last_delivery.is_none() {
                         continue;
                     }
 
@@ -230,7 +233,7 @@ impl Readers {
                         software: reader.software.clone(),
                         host: connections.host(*conn).to_owned(),
                         is_open,
-                        is_fetching: is_open && position.left_at.is_none(),
+                        is_fetching: is_open && position.left_at.is_none() && !position.is_refused,
                         read_committed: reader.read_committed,
                         offset: position.offset,
                         began_at: reader.began_at.0,
@@ -391,11 +394,12 @@ impl Broker {
                     .records
                     .as_ref()
                     .is_some_and(|records| !records.is_empty());
-                if has_records
-                    && let Some(position) = topic
-                        .positions
-                        .get_mut(&PartitionIndex(data.partition_index))
-                {
+                let index = PartitionIndex(data.partition_index);
+                let Some(position) = topic.positions.get_mut(&index) else {
+                    continue;
+                };
+                position.is_refused = data.error_code == ErrorCode::TopicAuthorizationFailed.code();
+                if has_records {
                     let delivery = Delivery {
                         from: position.offset,
                         high_watermark: data.high_watermark,

@@ -18,7 +18,7 @@ const ENTRY_BYTES: usize = 128;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Matches {
     by_pattern: SortedMap<String, Result<SortedSet<TopicName>, Invalid>>,
-    /// By group and pattern, the matches that a member with limited rights may know of.
+    /// By group and pattern, the matches that the first member to ask may know of.
     visible: SortedMap<(String, String), SortedSet<TopicName>>,
     bytes: usize,
 }

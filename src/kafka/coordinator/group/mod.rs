@@ -93,7 +93,7 @@ pub struct ClientInfo {
     pub connection: Option<u64>,
 }
 
-/// Tells by a topic's name whether a client may know of it. `None` if it may know of all.
+/// Tells by a topic's name whether a client may know of it. `None` if all clients may know of all.
 pub type MayDescribe<'a> = Option<&'a dyn Fn(&str) -> bool>;
 
 /// State that the shards of all partitions share.

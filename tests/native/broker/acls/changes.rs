@@ -141,8 +141,25 @@ fn a_broker_that_may_lack_acls_serves_no_restricted_user() {
             .any(|it| matches!(it, ToClient::Bytes(from, _) if *from == conn))
     );
 
+    let asks = |bench: &mut Bench, user| {
+        let now = bench.world.now();
+        let broker = bench.world.broker_mut(late).unwrap();
+        broker.is_allowed(
+            now,
+            user,
+            "::1",
+            (Operation::Read, ResourceType::Topic),
+            TOPIC,
+        )
+    };
+    assert_eq!(
+        [asks(&mut bench, "ann"), asks(&mut bench, "admin")],
+        [None, Some(true)]
+    );
+
     cut(&mut bench, false);
     assert!(!may_describe(&mut bench, late, "ann", &named));
+    assert_eq!(asks(&mut bench, "ann"), Some(false));
 }
 
 #[test]
@@ -214,6 +231,83 @@ fn a_fetch_session_follows_the_rights_of_each_fetch() {
     assert_eq!(next(&mut bench, ann), Some((TOPIC_REFUSED, false)));
     create(&mut bench, read());
     assert_eq!(next(&mut bench, ann), Some((0, true)));
+}
+
+#[test]
+fn a_waiting_share_fetch_gets_nothing_of_a_topic_that_joins_its_session() {
+    let (mut bench, named) = cluster(1, &[]);
+    bench.create_topic_through(BROKER, "secret", 1, 1);
+    let secret = Named {
+        topic: "secret",
+        id: id_of(&bench, "secret"),
+        group: GROUP.to_owned(),
+        broker: BROKER.0,
+    };
+    let share_fetch = |named: &Named<'_>, epoch, max_wait_ms| {
+        let Request::ShareFetch(fetch) = request(ApiKey::ShareFetch, 2, named) else {
+            panic!()
+        };
+        Request::from(
+            fetch
+                .with_share_session_epoch(epoch)
+                .with_max_wait_ms(max_wait_ms)
+                .with_min_bytes(1),
+        )
+    };
+    // Sets the group's start in both topics.
+    for _ in 0..3 {
+        bench.ask(BROKER, 2, share_fetch(&secret, 0, 500));
+        bench.ask(BROKER, 2, share_fetch(&named, 0, 500));
+    }
+    let acls = vec![
+        allow("ann", Operation::Read, ResourceType::Group, GROUP),
+        allow("ann", Operation::Read, ResourceType::Topic, TOPIC),
+    ];
+    create(&mut bench, acls);
+
+    let waiting = connect_as(&mut bench, BROKER, "ann");
+    let other = connect_as(&mut bench, BROKER, "ann");
+    bench.world.send(
+        waiting,
+        encode_request(2, 1, None, share_fetch(&named, 0, 5000)).unwrap(),
+    );
+    bench.world.run_for(Duration::from_millis(10));
+    let refused = bench.ask_on(other, 2, vec![share_fetch(&secret, 1, 0)]);
+    assert_eq!(errors_in(&refused[0]), [TOPIC_REFUSED]);
+    bench.send_produce("secret", "salary");
+    bench.world.run_for(Duration::from_secs(6));
+
+    let arrived = std::iter::from_fn(|| bench.world.pop_inbox());
+    let responses = Vec::from_iter(arrived.filter_map(|it| match it {
+        ToClient::Bytes(conn, bytes) if conn == waiting => Some(format!("{bytes:?}")),
+        _ => None,
+    }));
+    assert!(
+        matches!(&responses[..], [only] if !only.contains("salary")),
+        "{responses:?}"
+    );
+    let trusted = bench.ask(BROKER, 2, share_fetch(&secret, 0, 500));
+    assert!(format!("{trusted:?}").contains("salary"));
+}
+
+#[test]
+fn a_refused_fetch_is_not_shown_as_reading() {
+    let (mut bench, named) = cluster(1, &[]);
+    let conn = connect_as(&mut bench, BROKER, "ann");
+    let is_shown = |bench: &mut Bench| {
+        bench.ask_on(conn, 13, vec![request(ApiKey::Fetch, 13, &named)]);
+        let mut events = bench.world.events().iter();
+        let has_event = events.any(|(.., it)| matches!(it, ClusterEvent::ConsumerFetched { .. }));
+        let now = bench.world.now();
+        let progress = bench.world.broker_mut(BROKER).unwrap().progress(now, &[]);
+        (has_event, format!("{progress:?}").contains("ReaderReport"))
+    };
+    assert_eq!(is_shown(&mut bench), (false, false));
+    create(
+        &mut bench,
+        vec![allow("ann", Operation::Read, ResourceType::Topic, TOPIC)],
+    );
+    assert_eq!(is_shown(&mut bench), (true, true));
 }
 
 #[test]

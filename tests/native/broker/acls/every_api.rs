@@ -90,6 +90,8 @@ fn a_user_without_rights_reads_and_changes_nothing() {
     let (mut twin, _) = cluster(1, &[]);
     let (mut bench, named) = cluster(1, &[]);
     assert_eq!(id_of(&twin, TOPIC), named.id);
+    // In this profile a request waits for the topics that it needs, and creates them first.
+    twin.world.broker_mut(BROKER).unwrap().use_test_profile();
     fill(&mut bench, &named);
     let before = state_of(&mut bench, &named);
 
@@ -111,6 +113,10 @@ fn a_user_without_rights_reads_and_changes_nothing() {
             without_refusal.insert(format!("{key:?}"));
         }
     }
+    assert_eq!(
+        twin.world.broker(BROKER).unwrap().image().topics().count(),
+        1
+    );
     // Lists are empty, old versions of DescribeLogDirs have no field for an error, and Metadata 10
     // and 11 refuse an id as invalid.
     assert_eq!(
@@ -195,6 +201,28 @@ fn a_super_user_reaches_no_hidden_topic() {
             "{key:?} {version}: {shown}"
         );
         assert_eq!(topic_state(&bench), before, "{key:?} {version}");
+    }
+
+    // bob has all rights on all topics.
+    for (user, topic) in [
+        ("admin", "__queues"),
+        ("admin", "amq.stream.log"),
+        ("bob", "__tabmq_restore"),
+    ] {
+        let named = Named {
+            topic,
+            id: Uuid::nil(),
+            group: String::new(),
+            broker: BROKER.0,
+        };
+        let response = ask_as(
+            &mut bench,
+            BROKER,
+            user,
+            9,
+            request(ApiKey::Produce, 9, &named),
+        );
+        assert_eq!(errors_in(&response), [TOPIC_REFUSED], "{topic}");
     }
     assert_eq!(denials(&bench), [""; 0]);
 }

@@ -79,6 +79,28 @@ fn the_largest_acls_that_fit_can_be_deleted_through_any_broker() {
 }
 
 #[test]
+fn refusals_of_one_topic_come_in_the_order_of_the_request() {
+    let (mut bench, _) = cluster(1, &[]);
+    let topic = |indexes: [i32; 2]| {
+        let partitions = indexes.map(|it| ListOffsetsPartition::default().with_partition_index(it));
+        ListOffsetsTopic::default()
+            .with_name(text(TOPIC).into())
+            .with_partitions(partitions.into())
+    };
+    let request = ListOffsetsRequest::default().with_topics(vec![topic([0, 1]), topic([2, 3])]);
+    let Response::ListOffsets(response) = ask_as(&mut bench, BROKER, "ann", 7, request.into())
+    else {
+        panic!()
+    };
+    // Any other order would mean insertions, whose cost grows with the square of their number.
+    let indexes = response.topics[0]
+        .partitions
+        .iter()
+        .map(|it| it.partition_index);
+    assert_eq!(Vec::from_iter(indexes), [0, 1, 2, 3]);
+}
+
+#[test]
 fn each_of_30_000_refused_topics_gets_its_error_but_not_an_event() {
     let (mut bench, _) = cluster(1, &[]);
     let topics = (0..30_000).map(|n| {
