@@ -28,7 +28,7 @@ const SOURCE_WINDOW: (u64, u64) = (10_000, 64 << 20);
 const SOURCE_UNCOMMITTED_BYTES: usize = 8 << 20;
 
 pub(super) const SEPARATE: &str =
-    "Kafka's topics are separate from the queues here, because their logins differ";
+    "Kafka's topics are separate from the queues here, because their logins or rules differ";
 
 fn forget(store: &mut Store, queue: QueueId, positions: &Positions) {
     positions
