@@ -1,7 +1,6 @@
 // Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
 // (node/ports/kafka/broker-port.js); this page tells it which to open, and passes its connections to the brokers.
 import {
-  AUTHORIZER,
   KafkaJSConnectionError,
   TabmqListenError,
   TabmqOptionError,
@@ -12,6 +11,9 @@ import {
 } from '../base/index.js'
 import { ListenerPorts, dial, relay } from '../net/index.js'
 
+/** Why an authorizer could not enforce the given configs. Only Node takes such configs (node/config/configs.js). */
+const UNENFORCED_RULES = Symbol.for('tabmq.unenforcedRules')
+
 /**
  * Opens a port for each broker. Resolves when all are open.
  * @param {import('../net/listeners.js').ListenerBackend} backend
@@ -20,10 +22,8 @@ import { ListenerPorts, dial, relay } from '../net/index.js'
  *   function has resolved
  */
 export async function attach(backend, url, detached) {
-  // In Node, the brokers run Kafka's own authorizer in place of an unknown one.
-  const given = backend.config()
-  if (hasAuthorizer(given) && String(given[AUTHORIZER]).trim() !== backend.runningConfig()[AUTHORIZER].trim())
-    throw new TabmqOptionError('config', `the ports stay closed, because tabmq can't run this ${AUTHORIZER}`)
+  const unenforced = hasAuthorizer(backend.runningConfig()) && Reflect.get(backend.config(), UNENFORCED_RULES)
+  if (unenforced) throw new TabmqOptionError('config', `the ports stay closed, because ${unenforced}`)
 
   /**
    * The resolvers of the calls that the command has not answered yet, by call number.

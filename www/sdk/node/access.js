@@ -134,7 +134,7 @@ export function queueAccess(plan, flags, isJmsShared = false) {
   const services = plan?.queueServices ?? []
   const guardService =
     services.find(({ login, doubts, unenforced }) => login && doubts.length === 0 && !unenforced) ??
-    services.find(({ login }) => login)
+    services.find(({ login, unenforced }) => login && (!unenforced || flags.insecure))
   const ruledService = services.find(({ unenforced }) => unenforced)
   const jmsServices = services.filter(({ isJms }) => isJms)
   // The flags have their own rules. `--stomp-dialect` would let one service's port speak for the other.
@@ -209,6 +209,7 @@ export function queueAccess(plan, flags, isJmsShared = false) {
  * @property {string[]} superUsers
  * @property {boolean} admitsAnonymous a listener is open without a login or a certificate
  * @property {string} [unenforced] why Kafka's ports are closed
+ * @property {boolean} hasPorts the start has Kafka ports, whose brokers the registry can ask
  */
 
 /**
@@ -226,6 +227,12 @@ export function registryAccess(plan, flags, kafka) {
   // The requirements that the file alone can't meet. A flag may still meet them.
   const authorizer = isPublished ? undefined : kafka.authorizer
   const requirements = [...(service?.unmet ?? []), ...unmetRules(authorizer?.unenforced)]
+  if (authorizer?.hasPorts === false)
+    requirements.push({
+      need: 'authorization',
+      cause: 'tabmq checks its ACLs only beside Kafka ports, and the file has none',
+      flag: '--brokers',
+    })
   if (usesKafkaUsers && !kafka.check)
     requirements.push({ need: 'login', cause: 'it needs a Kafka login, and tabmq finds no users', flag: '--user' })
   const lacks = (/** @type {UnmetRequirement['need']} */ what) => requirements.some(({ need }) => need === what)
@@ -242,7 +249,7 @@ export function registryAccess(plan, flags, kafka) {
     },
     flags,
   )
-  return { ...access, realm: access.login ? realm : undefined, tls, checksAcls: Boolean(authorizer) }
+  return { ...access, realm: access.login ? realm : undefined, tls, checksAcls: Boolean(authorizer?.hasPorts) }
 }
 
 /**

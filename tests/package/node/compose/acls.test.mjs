@@ -8,7 +8,7 @@ import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { kafka } from '../../../support/compose/projects.mjs'
 import { folderWith } from '../../../support/folders.mjs'
-import { defer, kafkajs, open, sendTo, tabmq, until } from '../../../support/node.mjs'
+import { defer, gateway, kafkajs, open, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { client } from '../../../support/queue-ports.mjs'
 import { GETS_IN, call, start } from './access-tools.mjs'
 
@@ -227,10 +227,60 @@ test('another authorizer keeps the ports closed, until --insecure-ports opens th
   await refused.closed
   assert.match(refused.printed.err, /stays closed, because .*com.Opa. Use --insecure-ports/)
 
-  const { at, printed } = await start(t, ...flags, '--insecure-ports', '--topic', 'orders')
+  const folder = ['--data-dir', folderWith(t, {})]
+  const { at, printed } = await start(t, ...flags, ...folder, '--insecure-ports', '--topic', 'orders')
+  assert.match(printed.err, /--insecure-ports leaves the data folder without an authorizer/)
   assert.match(at['Kafka SASL_PLAINTEXT'], /^127\.0\.0\.1:/)
   await clientAt(t, at['Kafka SASL_PLAINTEXT'], 'a').send('orders')
   assert.match(printed.err, /is open without its access rules, for this machine only/)
+})
+
+test('attach refuses the rules that listen refuses, and no others', async (t) => {
+  const builder = await open(t, { brokers: 1, config: { ...AUTHORIZER, 'principal.builder.class': 'com.Names' } })
+  const { url } = await gateway(t, 'attach', '--port', '0')
+  await assert.rejects(builder.attach(url()), /the ports stay closed, because .*com.Names/)
+  const quoted = await open(t, { brokers: 1, config: { KAFKA_AUTHORIZER_CLASS_NAME: `"${STANDARD}"` } })
+  assert.equal((await quoted.attach(url())).length, 1)
+})
+
+test("a registry that can't ask the authorizer stays closed", async (t) => {
+  const folder = folderWith(t, {
+    'compose.yml': {
+      services: {
+        mq: {
+          image: 'rabbitmq:4',
+          environment: { RABBITMQ_DEFAULT_USER: 'a', RABBITMQ_DEFAULT_PASS: 'p' },
+          ports: ['5672'],
+        },
+      },
+    },
+  })
+  const flags = ['--config-file', folder, '--config', `authorizer.class.name=${STANDARD}`, '--registry-port', '0']
+  const [closed, opened] = await Promise.all([start(t, ...flags), start(t, ...flags, '--brokers', '1')])
+  assert.equal(closed.at['schema registry'], 'closed')
+  assert.match(closed.printed.err, /only beside Kafka ports, and the file has none. Use --brokers/)
+  assert.equal(await statusOf(opened.at['schema registry'], '', 'GET /subjects'), 403)
+})
+
+test('a grant or an authorizer that is deleted from a file does not stay in the data folder', async (t) => {
+  const folder = folderWith(t, {})
+  async function topicsWith(environment) {
+    const k = kafka({ ...environment, KAFKA_CREATE_TOPICS: 'salaries:1:1' }, { ports: ['9092'] })
+    const run = await start(
+      t,
+      '--config-file',
+      folderWith(t, { 'compose.yml': { services: { k } } }),
+      '--data-dir',
+      folder,
+    )
+    const { topics, admin } = clientAt(t, run.at['Kafka PLAINTEXT'])
+    return topics().finally(() => admin.disconnect().then(run.stop))
+  }
+  const on = { KAFKA_AUTHORIZER_CLASS_NAME: STANDARD }
+  const grants = { KAFKA_SUPER_USERS: 'User:ANONYMOUS', KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' }
+  assert.deepEqual(await topicsWith({ ...on, ...grants }), ['salaries'])
+  assert.deepEqual(await topicsWith(on), [])
+  assert.deepEqual(await topicsWith({}), ['salaries'])
 })
 
 test("beside a file's unknown authorizer, only the ports without Kafka's data open", async (t) => {

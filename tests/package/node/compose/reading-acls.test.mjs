@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { controlAccess, queueAccess } from '../../../../www/sdk/node/access.js'
+import { unenforcedOf } from '../../../../www/sdk/node/cli/authorizer.js'
 import { principalMapping } from '../../../../www/sdk/node/ports/kafka/principal-mapping.js'
+import { schemaRights } from '../../../../www/sdk/node/ports/registry/schema-rights.js'
 import { kafka } from '../../../support/compose/projects.mjs'
+import { folderWith } from '../../../support/folders.mjs'
 import { planned, withServices } from './tools.mjs'
 
 const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
@@ -65,7 +68,7 @@ test('a command that is not applied is named with its ACLs', (t) => {
   for (const [script, warning] of /** @type {[string, RegExp][]} */ ([
     [
       line.replace('--add', '--remove'),
-      /it removes ACLs. These ACLs may be left over: --allow-principal User:a --topic t$/,
+      /it removes ACLs. Clients may have more rights than in Docker. These ACLs may be left over: --allow-principal User:a --topic t$/,
     ],
     [
       `if curl -s vault; then ${line}; fi`,
@@ -105,6 +108,26 @@ test('a command that is not applied is named with its ACLs', (t) => {
   })
 })
 
+test('a warning says if a command that is not applied may leave clients more rights', (t) => {
+  const guarded = (flags) => `if curl -s vault; then ${ADD} ${flags}; fi\n`
+  const allows = Array.from({ length: 21 }, (_, at) => guarded(`--allow-principal User:a --topic t${at}`)).join('')
+  const widening = (...given) =>
+    withScript(t, ...given).warnings.filter((one) => /more rights than in Docker/.test(one))
+  assert.deepEqual(widening(allows), [])
+  assert.match(widening(allows + guarded('--deny-principal User:b --topic t')).join(), /--deny-principal User:b/)
+  assert.equal(widening(allows, k({ ...ON, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' })).length, 20)
+  assert.equal(widening('/scripts/acls.sh').length, 1)
+})
+
+test("a missing script is named if it is mounted, even at a path like an image's own", (t) => {
+  for (const path of ['/usr/local/bin/acls.sh', '/scripts/run.sh', '/entrypoint.sh']) {
+    const warningsOf = (volumes) =>
+      withServices(t, { k: k(ON), init: { image: 'apache/kafka', volumes, command: `sh ${path}` } }).warnings.join()
+    assert.ok(warningsOf([`./gone.sh:${path}`]).includes(`any ACLs that init adds in ${path} are missing`), path)
+    assert.doesNotMatch(warningsOf([]), /any ACLs/)
+  }
+})
+
 test('the ACLs for a cluster that does not start are left out', (t) => {
   const secured = (user) =>
     k({ ...ON, KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092', KAFKA_SASL_JAAS_CONFIG: `M required user_${user}="p";` })
@@ -134,6 +157,11 @@ test("the authorizer's configs come from any file, and brokers that disagree get
   ])
     assert.deepEqual([plan.config, plan.warnings, plan.unenforced], [all, [], undefined])
 
+  // No grant of an earlier start may stay in a data folder.
+  assert.deepEqual(Object.values(withServices(t, { k: k(ON) }).config), [STANDARD, '', 'false'])
+  const overrides = [['super.users', 'User:a']]
+  assert.deepEqual(Object.values(withServices(t, { k: k(ON) }, {}, { overrides }).config), [STANDARD, 'false'])
+
   const lax = { ...ON, KAFKA_SUPER_USERS: 'User:a;User:b', KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' }
   const mixed = withServices(t, { open: k({}), lax: k(lax), strict: k({ ...ON, KAFKA_SUPER_USERS: 'User:b' }) })
   assert.deepEqual(Object.values(mixed.config), [STANDARD, 'User:b', 'false'])
@@ -157,6 +185,12 @@ test("Kafka's authorization is reported if tabmq can't enforce it", (t) => {
       k({}, start(`echo authorizer.class.name=${STANDARD} >> server.properties`)),
     ],
     [/set super.users in KAFKA_SUPER_USERS/, k(ON, start('export KAFKA_SUPER_USERS=User:$$(whoami)'))],
+    [/set authorizer/, k({}, start('sed -i s/#authorizer.class.name/authorizer.class.name/ server.properties'))],
+    [/set super.users/, k({ ...ON, KAFKA_SUPER_USERS: 'User:a' }, start('sed -i /super.users/d server.properties'))],
+    [/^undefined$/, k({}, start('sed -i /authorizer.class.name/d server.properties'))],
+    [/^undefined$/, k({}, start("sed -i 's/^authorizer.class.name=.*//' server.properties"))],
+    [/^undefined$/, k({}, start("sed -i 's|^authorizer.class.name|#&|' server.properties"))],
+    [/^undefined$/, k({}, start('grep -v authorizer.class.name a.properties > server.properties'))],
     [/^undefined$/, k(builder)],
     [/^undefined$/, k(ON, start(`export KAFKA_AUTHORIZER_CLASS_NAME=${STANDARD}`))],
   ]))
@@ -168,18 +202,48 @@ test("Kafka's authorization is reported if tabmq can't enforce it", (t) => {
   )
 })
 
+test("a file's principal builder counts beside the authorizer that a data folder keeps", (t) => {
+  const plan = withServices(t, { k: k({ KAFKA_PRINCIPAL_BUILDER_CLASS: 'com.Names' }) })
+  const config = { 'authorizer.class.name': STANDARD }
+  const folder = (fromFiles) =>
+    folderWith(t, { 'tabmq.json': JSON.stringify({ catalog: { settings: { config }, fromFiles } }) })
+  assert.match(unenforcedOf(plan, [], folder({})), /com.Names/)
+  assert.equal(unenforcedOf(plan, [['authorizer.class.name', null]], folder({})), undefined)
+  assert.equal(unenforcedOf(plan, [], folder(config)), undefined)
+  assert.equal(unenforcedOf(plan, [], undefined), undefined)
+})
+
+test('a missing env_file matters beside an authorizer, but not beside an empty variable', (t) => {
+  function unmetWith(KAFKA_AUTHORIZER_CLASS_NAME) {
+    const service = k({ KAFKA_LISTENERS: 'PLAINTEXT://:9092', KAFKA_AUTHORIZER_CLASS_NAME }, { env_file: 'gone' })
+    const [{ demands }] = withServices(t, { service }, {}, { isExposed: true }).brokers
+    return [...demands.values()][0].unmet.length
+  }
+  assert.deepEqual([unmetWith(STANDARD), unmetWith('')], [1, 0])
+})
+
 test("Redpanda's authorization becomes Kafka's", (t) => {
   const redpanda = (flags) => ({ image: 'redpandadata/redpanda', ports: ['9092'], command: `redpanda start ${flags}` })
   const configOf = (flags, command = 'true') =>
     withServices(t, { r: redpanda(flags), init: { image: 'tools', command } }).config
   const on = "--set enable_sasl=true --set redpanda.superusers=['a','b']"
-  assert.deepEqual(configOf(on), { 'authorizer.class.name': STANDARD, 'super.users': 'User:a;User:b' })
+  assert.deepEqual(configOf(on), {
+    'authorizer.class.name': STANDARD,
+    'super.users': 'User:a;User:b',
+    'allow.everyone.if.no.acl.found': 'false',
+  })
   assert.equal(configOf(on, `rpk cluster config set superusers '["c", "d"]'`)['super.users'], 'User:c;User:d')
   assert.deepEqual(configOf(`${on} --set kafka_enable_authorization=false`), {})
   assert.match(
     withServices(t, { r: redpanda(`${on} --kafka-addr 'a://:9092|mtls_identity'`) }).unenforced,
     /certificates/,
   )
+
+  const init = { image: 'tools', volumes: ['./c.yml:/c.yml'], command: 'rpk cluster config import -f /c.yml' }
+  const importing = (files) => String(withServices(t, { r: redpanda(''), init }, files).unenforced)
+  assert.equal(importing({ 'c.yml': 'enable_sasl: false\nlog_segment_size: 1' }), 'undefined')
+  assert.match(importing({ 'c.yml': 'enable_sasl: true' }), /may turn authorization on/)
+  assert.match(importing({}), /may turn authorization on/)
 
   const create = 'rpk security acl create -X user=a -X pass=hunter2 --allow-principal c --topic t'
   const { acls, warnings } = withScript(
@@ -188,7 +252,10 @@ test("Redpanda's authorization becomes Kafka's", (t) => {
     redpanda(on),
   )
   assert.equal(acls, '+User:c Read Topic:t, +User:c DescribeConfigs Topic:t')
-  assert.match(warnings.join(), /a role's. These ACLs may be missing: --allow-principal c --topic t(,|$)/)
+  assert.match(
+    warnings.join(),
+    /a role's. Clients may .* These ACLs may be missing: --allow-principal c --topic t(,|$)/,
+  )
 })
 
 test("ActiveMQ's rules keep its ports closed in spite of --user, unless they refuse nothing", (t) => {
@@ -225,8 +292,47 @@ test("ActiveMQ's rules keep its ports closed in spite of --user, unless they ref
   }
 })
 
+test('a RabbitMQ without a login opens beside an ActiveMQ whose rules keep it from starting', (t) => {
+  const jms = { image: 'apache/activemq-classic', ports: ['61616'], volumes: ['./xml:/opt/conf/activemq.xml'] }
+  const xml = '<broker><plugins><authorizationPlugin><map/></authorizationPlugin></plugins></broker>'
+  const plan = withServices(t, { jms, mq: { image: 'rabbitmq:4', ports: ['5672'] } }, { xml })
+  const access = queueAccess(plan, { host: '127.0.0.1' })
+  const isOpen = (one) => access.port(one, one.ports[0], one.isJms ? 'openwire' : 'amqp').isOpen
+  assert.deepEqual(plan.queueServices.map(isOpen), [false, true])
+  assert.deepEqual(access.started, [plan.queueServices[1]])
+})
+
+test("RabbitMQ's other backends for authorization keep its ports closed in spite of --user", (t) => {
+  const erlang = (authz) => `[{rabbit, [{auth_backends, [{rabbit_auth_backend_ldap, ${authz}}]}]}].`
+  for (const [isOpen, name, file] of /** @type {[boolean, string, string][]} */ ([
+    [false, 'rabbitmq.conf', 'auth_backends.1.authn = internal\nauth_backends.1.authz = http'],
+    [true, 'rabbitmq.conf', 'auth_backends.1.authn = ldap\nauth_backends.1.authz = internal'],
+    [false, 'advanced.config', erlang('rabbit_auth_backend_ldap')],
+    [false, 'advanced.config', erlang('[rabbit_auth_backend_internal, rabbit_auth_backend_ip_range]')],
+    [true, 'advanced.config', erlang('rabbit_auth_backend_internal')],
+  ])) {
+    const mq = { image: 'rabbitmq:4', ports: ['5672'], volumes: [`./file:/etc/rabbitmq/${name}`] }
+    const plan = withServices(t, { mq }, { file }, { hasUsers: true })
+    const [own] = plan.queueServices
+    const port = queueAccess(plan, { host: '127.0.0.1', users: { a: 'b' } }).port(own, own.ports[0], 'amqp')
+    assert.equal(port.isOpen, isOpen, file)
+    if (!isOpen) assert.match(port.warning, /can't ask the backend in its auth_backends.1.authz/)
+  }
+})
+
+test("the registry takes any broker's yes, else any no, and no answer from one that lacks the ACLs", async () => {
+  function missing(...answers) {
+    const brokers = answers.map((answer) => ({ postMessage: ({ end }) => end.postMessage(answer) }))
+    return schemaRights(new Map(/** @type {MessagePort[]} */ (brokers).entries()))('ann', '::1', 'GET', '/subjects')
+  }
+  assert.equal(await missing(false, undefined, true), '')
+  assert.equal(await missing(false, undefined), 'Read')
+  assert.equal(await missing(undefined, false), 'Read')
+  assert.equal(await missing(undefined, undefined), undefined)
+})
+
 test("a queue service's rules close the control port, and --insecure-ports leaves Kafka's rule there", () => {
-  const authorizer = { superUsers: ['admin'], admitsAnonymous: true }
+  const authorizer = { superUsers: ['admin'], admitsAnonymous: true, hasPorts: true }
   const realm = { name: 'k', users: { admin: 'p', ann: 'p' }, isGuarded: false, authorizer }
   const admitted = (insecure) =>
     controlAccess(realm, { realm: undefined, unenforced: 'it has rules' }, { host: '::1', insecure }).superUsers

@@ -2,12 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
 import {
-  AUTHORIZER,
   IF_MISSING,
   JOURNAL_TOPIC,
   NAMES_IN_FILES,
   QUEUE_LINK,
-  STANDARD_AUTHORIZER,
   hasAuthorizer,
   isOfStorage,
   kafkaSeriesOf,
@@ -41,9 +39,9 @@ import { configFlagsOf, listenersOf, securityOf, topicsOf, warnOfFewBrokers, war
 import { kafkaHint, printQueueUrls, queueHint, securityHint } from './hints.js'
 import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summary.js'
 import { chooseKafkaVersion, chooseRabbitmqVersion } from './versions.js'
-import { unenforcedIn } from '../config/authorization.js'
+import { unenforcedOf, withSubstituteAuthorizer } from './authorizer.js'
 import { configNamed } from '../config/config-names.js'
-import { byName, withTimestampLimits } from '../config/services/kafka-configs.js'
+import { withTimestampLimits } from '../config/services/kafka-configs.js'
 import { openControlPort } from './control/port.js'
 import { startRegistry } from './registry-port.js'
 import { snapshotToLoad } from './snapshots.js'
@@ -119,7 +117,7 @@ const rabbitmqVersion = chooseRabbitmqVersion(
   access.started.flatMap(({ namedVersion = [] }) => namedVersion),
 )
 const isSeparate = separatesKafka(wholePlan, flags, listeners !== undefined)
-const unenforced = plan?.unenforced ?? unenforcedIn(byName(configFlags.map(([name, value]) => [name, value ?? ''])))
+const unenforced = unenforcedOf(plan, configFlags, dataDir)
 
 const flagDefinitions = values.definitions === undefined ? [] : [readDefinitions(values.definitions)]
 const definitions = [
@@ -251,7 +249,8 @@ async function runCluster() {
 
   const fileConfigs =
     kafkaSeriesOf(kafkaVersion.version) === '3.9' ? withTimestampLimits(plan?.configs ?? []) : plan?.configs
-  const configs = withEnforcedAuthorizer([...(fileConfigs ?? []), ...configFlags])
+  const allConfigs = [...(fileConfigs ?? []), ...configFlags]
+  const configs = unenforced ? withSubstituteAuthorizer(allConfigs, flags.insecure) : Object.fromEntries(allConfigs)
   const cluster = await createCluster({
     brokers: brokerCount,
     profile: /** @type {any} */ (profile),
@@ -271,6 +270,10 @@ async function runCluster() {
   undoSettings = link.undoSettings
   if (dataDir && plan) await ensureStartTopics(cluster, plan.alteredTopics)
   warnOfKeptSettings(cluster, configs, profile, Boolean(plan?.brokers.length))
+  if (dataDir && unenforced && flags.insecure)
+    console.warn(
+      'tabmq: --insecure-ports leaves the data folder without an authorizer. A later start checks no ACLs, even with --host, unless its file or --config sets authorizer.class.name',
+    )
   warnOfFewBrokers(cluster)
   const topics = topicsOf(plan?.topics, values.topic)
 
@@ -315,7 +318,7 @@ async function runCluster() {
   const admitsAnonymous = rows.some((row) => row.isOpen && !row.login && !row.clientCertificate)
   const guardsKafka = Boolean(plan?.kafkaHasLogin) && !admitsAnonymous
   const authorizer = hasAcls
-    ? { superUsers: superUsersIn(cluster.settings?.config), admitsAnonymous, unenforced }
+    ? { superUsers: superUsersIn(cluster.settings?.config), admitsAnonymous, unenforced, hasPorts: Boolean(kafka) }
     : undefined
   const kafkaRealm = { name: plan?.brokers[0]?.name ?? 'Kafka', ...kafkaAuth, isGuarded: guardsKafka, authorizer }
   // The inspector shows Kafka's topics to RabbitMQ's administrators.
@@ -417,17 +420,6 @@ async function runCluster() {
     ? ''
     : queueHint(urls)
   console.log(`ready\n\n${tryQueues}${tryKafka}${securityHint(openRows)}Ctrl-C ends the cluster.`)
-}
-
-/**
- * The option `config`. If tabmq can't enforce the authorization, the brokers still get Kafka's own authorizer, which
- * guards the other ports. With `--insecure-ports`, they get none.
- * @param {[name: string, value: string | null][]} configs
- */
-function withEnforcedAuthorizer(configs) {
-  if (!unenforced) return Object.fromEntries(configs)
-  const others = configs.filter(([name]) => configNamed(name) !== AUTHORIZER)
-  return { ...Object.fromEntries(others), [AUTHORIZER]: flags.insecure ? null : STANDARD_AUTHORIZER }
 }
 
 function warnOfQueuePorts() {

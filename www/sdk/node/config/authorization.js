@@ -31,13 +31,15 @@ export function brokersAuthorizer(value) {
 }
 
 /**
- * Why tabmq might decide otherwise than the authorizer of these configs, as a clause that follows "because". Undefined
- * if it would not, or if they have none.
- * @param {Record<string, unknown>} config by Kafka's names
+ * Why tabmq might decide otherwise than Kafka, as a clause that follows "because". It is for a cluster that has an
+ * authorizer. The configs need not name that one, since a data folder may keep it.
+ * @param {Record<string, unknown>[]} configs of its brokers, by Kafka's names
  */
-export function unenforcedIn(config) {
-  const authorizer = classIn(config[AUTHORIZER])
-  if (authorizer === '') return undefined
+export const unenforcedIn = (configs) => configs.map(unenforcedBy).find(Boolean)
+
+/** @param {Record<string, unknown>} config */
+function unenforcedBy(config) {
+  const authorizer = classIn(config[AUTHORIZER]) || STANDARD_AUTHORIZER
   if (!AUTHORIZERS.includes(authorizer))
     return `tabmq can't run the authorizer ${authorizer.slice(0, CLASS_LENGTH_MAX)}`
 

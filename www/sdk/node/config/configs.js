@@ -1,9 +1,12 @@
 // Takes broker configs as people have them in a server.properties or a compose file.
 import { isBrokerConfig } from '../../tabmq.js'
-import { brokersAuthorizer } from './authorization.js'
+import { brokersAuthorizer, unenforcedIn } from './authorization.js'
 import { FOR_LISTENERS, configNamed, isForImage } from './config-names.js'
 import { AUTHORIZER, withShortList } from '../../base/index.js'
 import { isIdleConfig } from './idle-configs.js'
+
+/** In `all`, the result of `unenforcedIn`. It is for cluster/attach.js, which also runs in pages. */
+const UNENFORCED_RULES = Symbol.for('tabmq.unenforcedRules')
 
 /**
  * Returns the configs that have an effect on brokers as `forBrokers`, and every config as `all`. One warning names the
@@ -25,7 +28,8 @@ export function sortConfigs(given) {
     Object.fromEntries(some.map(({ name, value }) => [name, value]))
   const forBrokers = asObject(used.filter(({ idle }) => !idle))
   if (forBrokers[AUTHORIZER]) forBrokers[AUTHORIZER] = brokersAuthorizer(forBrokers[AUTHORIZER])
-  return { forBrokers, all: asObject(entries) }
+  const all = asObject(entries)
+  return { forBrokers, all: Object.defineProperty(all, UNENFORCED_RULES, { value: unenforcedIn([all]) }) }
 }
 
 /**

@@ -101,7 +101,7 @@ export function planOf(files, options, warn) {
     const queuesTakeUsers = hasUsers && (!hasSasl || Boolean(options.isExposed))
 
     // The brokers beyond `count` have rules for the same topics.
-    const authorizer = authorizerOf(allBrokers, overridden, warn)
+    const { allowsEveryone, ...authorizer } = authorizerOf(allBrokers, overridden, warn)
     const foreign = otherClusters.flatMap(({ service }) => service ?? [])
 
     const plan = {
@@ -116,7 +116,8 @@ export function planOf(files, options, warn) {
       brokers: listening,
       kafkaImages: brokers.flatMap(({ service }) => (service?.baseImage ? kafkaVersionIn(service.baseImage) : [])),
       configs: [...sharedConfigs(brokers, { ...limits, overridden }, warn), ...authorizer.configs],
-      acls: authorizer.isOn && !authorizer.unenforced ? setupAcls(active, { setup, foreign }, warn) : [],
+      acls:
+        authorizer.isOn && !authorizer.unenforced ? setupAcls(active, { setup, foreign, allowsEveryone }, warn) : [],
       /** Why tabmq can't enforce Kafka's authorization. */
       unenforced: authorizer.unenforced,
       ...usableTopics(

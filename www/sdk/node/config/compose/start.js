@@ -42,7 +42,7 @@ export const mayRestrict = restrictsMoreThan('')
 export function settlesAccess(env) {
   const text = [...env].map((pair) => pair.join('=')).join('\n')
   const hasProtocols = /^KAFKA_\w*(PROTOCOL_MAP=.|LISTENERS=PLAINTEXT:[^,\n]*(,CONTROLLER:[^,\n]*)?$)/m.test(text)
-  if (AUTHORIZES.test(text)) return false
+  if ([...env].some(([name, value]) => AUTHORIZES.test(`${name}=${value}`) && /[^\s'"]/.test(value))) return false
   return hasProtocols
     ? /^KAFKA_\w*LISTENERS=./m.test(text) && !mayRestrict(text)
     : Boolean(env.get('RABBITMQ_DEFAULT_USER') && env.get('RABBITMQ_DEFAULT_PASS'))

@@ -67,6 +67,9 @@ function settingsAt(path, term) {
     const pair = pairOf(item)
     if (pair && !/listeners\.|auth_backends$/.test(key) && /^[a-z]\w*$/.test(pair[0]))
       return settingsAt([...path, pair[0]], pair[1])
+    // A pair has one backend for the login, and one or a list for the rights.
+    if (pair && key === 'auth_backends')
+      return [[`${key}.${at + 1}.authn`, pair[0]], ...settingsAt([key, String(at + 1), 'authz'], pair[1])]
     const text =
       typeof item === 'string'
         ? item

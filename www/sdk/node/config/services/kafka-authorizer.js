@@ -1,5 +1,5 @@
 // The authorizer of a file's Kafka services, which are one cluster here.
-import { AUTHORIZER, superUsersIn } from '../../../base/index.js'
+import { AUTHORIZER, STANDARD_AUTHORIZER, superUsersIn } from '../../../base/index.js'
 import { brokersAuthorizer, unenforcedIn } from '../authorization.js'
 import { configNamed } from '../config-names.js'
 
@@ -13,6 +13,8 @@ const IN_SCRIPT = new RegExp(
   String.raw`^(?![ \t]*#).*?(${AUTHORIZER_CONFIGS.join('|').replaceAll('.', '[._]')})\W?[ =]*(.*)`,
   'gim',
 )
+/** A command of sed that deletes a line, empties it or makes it a comment. */
+const SED_REMOVAL = /^(\/[^/]*\/ ?d|s([/|@,])(?:(?!\2).)*\2(#(?:(?!\2).)*)?\2g?)$/
 
 /**
  * Returns the configs of the authorizer. If the brokers disagree, they grant only what each broker with an authorizer
@@ -20,7 +22,8 @@ const IN_SCRIPT = new RegExp(
  * @param {Broker[]} brokers
  * @param {string[]} overridden the configs that flags set
  * @param {import('./kafka.js').Warn} warn
- * @returns {{ configs: import('../config-file.js').Config[], isOn: boolean, unenforced?: string }}
+ * @returns {{ configs: import('../config-file.js').Config[], isOn: boolean, allowsEveryone: boolean,
+ *   unenforced?: string }}
  */
 export function authorizerOf(brokers, overridden, warn) {
   const guarded = brokers.filter(({ config }) => brokersAuthorizer(config[AUTHORIZER] ?? ''))
@@ -48,17 +51,26 @@ export function authorizerOf(brokers, overridden, warn) {
     if (valuesOf(name).some((value) => /^['"]/.test(value)))
       warn(`the quotes in ${name} are part of its value, as in Kafka, so it grants less than it seems to. Remove them`)
 
-  const named = AUTHORIZER_CONFIGS.filter((name) => !overridden.includes(name) && valuesOf(name).some(Boolean))
   const causes = brokers.map(
     (broker) =>
       (overridden.includes(AUTHORIZER) ? undefined : broker.unenforced) ??
-      unenforcedIn({ ...broker.config, [AUTHORIZER]: broker.config[AUTHORIZER] || shared[AUTHORIZER] }) ??
+      (guarded.length > 0 ? unenforcedIn([broker.config]) : undefined) ??
       scriptedRule(broker, guarded.length > 0, overridden),
+  )
+  const unenforced = causes.find(Boolean)
+  // Kafka's own authorizer guards the other ports. As a config of the file, it goes when the file is corrected.
+  if (unenforced) shared[AUTHORIZER] ||= STANDARD_AUTHORIZER
+
+  // A file with an authorizer sets all three, so that no grant in a data folder adds to its rules.
+  const setsAll = (guarded.length > 0 || unenforced) && !overridden.includes(AUTHORIZER)
+  const named = AUTHORIZER_CONFIGS.filter(
+    (name) => !overridden.includes(name) && (setsAll || valuesOf(name).some(Boolean)),
   )
   return {
     configs: named.map((name) => [name, shared[name]]),
     isOn: guarded.length > 0,
-    unenforced: causes.find(Boolean),
+    allowsEveryone: allowing.every(Boolean),
+    unenforced,
   }
 }
 
@@ -70,10 +82,20 @@ export function authorizerOf(brokers, overridden, warn) {
  */
 function scriptedRule({ config, service }, isOn, overridden) {
   for (const [target, text] of service?.edits ?? [])
-    for (const [, written, value] of text.matchAll(IN_SCRIPT)) {
+    for (const match of text.matchAll(IN_SCRIPT)) {
+      const [, written] = match
+      const value = isRemoval(match) ? '' : match[2]
       const name = configNamed(`KAFKA_${written.replaceAll('.', '_')}`)
       if ((isOn || name === AUTHORIZER) && !overridden.includes(name) && value.trim() !== (config[name] ?? ''))
         return `its commands set ${name} in ${target} in a way that tabmq doesn't apply`
     }
   return undefined
 }
+
+/**
+ * True if sed or `grep -v` takes the config out of a file.
+ * @param {RegExpExecArray} match in the text of an edit, which has a line for each word
+ */
+const isRemoval = ({ 0: word, index, input }) =>
+  word.split(';').every((command) => SED_REMOVAL.test(command.trim())) ||
+  /grep\n-\w*v\w*\n$/.test(input.slice(Math.max(0, index - 20), index))

@@ -1,4 +1,4 @@
-// What keeps tabmq from knowing who can log in to a RabbitMQ service.
+// What keeps tabmq from knowing who can log in to a RabbitMQ service, or what they may do.
 import { rabbitmqDoubts } from './rabbitmq-conf.js'
 
 /** The keys that look like login settings. */
@@ -8,6 +8,17 @@ const KNOWN = /^(default_(user|pass)$|(default_user_tags|(management\.)?load_def
 
 /** The variables with a password. One that is empty usually comes from a `.env` that is not at hand. */
 const PASSWORDS = ['RABBITMQ_DEFAULT_PASS', 'RABBITMQ_PASSWORD']
+const INTERNAL = /(^|_)internal$/
+
+/**
+ * A clause if the settings name a backend for authorization alone, such as LDAP or HTTP.
+ * @param {Map<string, string>} settings
+ */
+export function foreignAuthorization(settings) {
+  const [key] =
+    [...settings].find(([key, value]) => /^auth_backends\.\w+\.authz\b/.test(key) && !INTERNAL.test(value)) ?? []
+  return key && `tabmq can't ask the backend in its ${key}`
+}
 
 /**
  * Why tabmq can't check the logins as the service would.
@@ -20,7 +31,7 @@ export function loginDoubts(service, settings) {
   const backends = listed(/^auth_backends\b/)
   const mechanisms = listed(/^auth_mechanisms\b/)
   // The other backends of a chain only admit further users.
-  const hasInternal = backends.some(([key, value]) => /^\w+\.\w+$/.test(key) && /(^|_)internal$/.test(value))
+  const hasInternal = backends.some(([key, value]) => /^\w+\.\w+$/.test(key) && INTERNAL.test(value))
   const missing = files.targets.filter((path) => path.endsWith('/definitions.json') && !files.has(path))
   const [unknown] = listed(FOR_LOGINS).find(([key, value]) => !KNOWN.test(key) && value !== 'guest') ?? []
   const empty = PASSWORDS.find((name) => env.get(name) === '' && !env.get(`${name}_FILE`))

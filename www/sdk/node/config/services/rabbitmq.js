@@ -8,7 +8,7 @@ import { ALL, accountsOf, declaredBy, importedBy, mayMentionUser, withoutAccess 
 import { extractLimits, isHarmless, rabbitmqGaps, rabbitmqSettings } from './rabbitmq-conf.js'
 import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, restrictsAny, usersIn } from './rabbitmq-definitions.js'
 import { missingTopicPermissions } from './rabbitmq-topic-permissions.js'
-import { loginDoubts } from './rabbitmq-users.js'
+import { foreignAuthorization, loginDoubts } from './rabbitmq-users.js'
 import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -145,7 +145,9 @@ export function rabbitmqService(service, context) {
     doubts.push("tabmq can't tell whether its script gives guest another password")
 
   const { lacksRules, unreadImports } = missingTopicPermissions(unappliedCommands, context.senders, users)
-  const unenforced = lacksRules ? "tabmq can't apply the topic permissions that its script sets" : undefined
+  const unenforced = lacksRules
+    ? "tabmq can't apply the topic permissions that its script sets"
+    : foreignAuthorization(settings)
 
   const isLocal = users.some((one) => settings.get(`loopback_users.${one.name}`) === 'true')
   const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, isLocal)

@@ -10,6 +10,7 @@ import { placeIn } from './registry.js'
 
 const FOLDER = '/etc/redpanda'
 /** Matches a SASL setting in a flag, a variable, a file or a command of rpk, unless its value is clearly off. */
+const IMPORTS = /cluster config import/i
 const ASKS_FOR_SASL = /(enable_sasl|kafka_enable_authorization)["'=:\s]+(?!["'=:\s]|false|null)/i
 
 /** @type {Record<string, string>} */
@@ -141,11 +142,12 @@ export function readRedpanda(service, senders) {
   const allSettings = `${script} ${JSON.stringify(properties)}`
   const authorizes = hasAuthorization(allSettings)
   const superUsers = superUsersOf(properties.superusers, [service, ...senders])
-  const unenforced = /cluster config import/i.test(script)
-    ? "its commands import Redpanda's cluster properties, which may turn authorization on"
-    : authorizes && /mtls_identity/i.test(allSettings)
-      ? "its ACLs are for the names that Redpanda takes from certificates, which tabmq can't tell"
-      : undefined
+  const unenforced =
+    IMPORTS.test(script) && (authorizes || mayImportAuthorization([service, ...senders]))
+      ? "its commands import Redpanda's cluster properties, which may turn authorization on"
+      : authorizes && /mtls_identity/i.test(allSettings)
+        ? "its ACLs are for the names that Redpanda takes from certificates, which tabmq can't tell"
+        : undefined
 
   const configs = {
     ...(authorizes && {
@@ -175,6 +177,22 @@ function hasAuthorization(text) {
   )
   const isOff = values.length > 0 && values.every((value) => value === 'false')
   return !isOff && ASKS_FOR_SASL.test(text)
+}
+
+/**
+ * False only if tabmq can read each file of `rpk cluster config import`, and none turns authorization on.
+ * @param {Service[]} services
+ */
+function mayImportAuthorization(services) {
+  const texts = services.flatMap(({ commands, inCases, files }) =>
+    [...commands, ...inCases]
+      .filter((words) => IMPORTS.test(words.join(' ')))
+      .map((words) => {
+        const [, path] = /\s(?:-f|--filename)[ =](\/\S+)/.exec(words.join(' ')) ?? []
+        return path && files.read(path)
+      }),
+  )
+  return texts.length === 0 || texts.some((text) => text === undefined || hasAuthorization(text))
 }
 
 /**

@@ -79,16 +79,15 @@ export function selectServices(services, profiles, warn) {
 const hasTools = ({ images }) => images.some((image) => HAS_TOOLS.test(image))
 
 /**
- * The scripts that may set a broker up, and that the files don't have. In an image without a broker's tools, only a
- * mounted script counts.
+ * The scripts that may set a broker up, and that the files don't have. A mounted script always counts, and in an image
+ * with a broker's tools, so does any that is not the image's own.
  * @param {Service} service
  * @param {boolean} [usesTools] its commands show that it has such tools
  */
 export function unreadScriptsOf(service, usesTools = false) {
   const counts = (/** @type {string} */ path) =>
-    usesTools || hasTools(service)
-      ? !IMAGE_SCRIPT.test(path)
-      : path.startsWith('/') && service.files.locate(path).source
+    (path.startsWith('/') && service.files.locate(path).source) ||
+    ((usesTools || hasTools(service)) && !IMAGE_SCRIPT.test(path))
   return service.unread.filter(counts).map((path) => path.replaceAll(UNKNOWN, '…'))
 }
 

@@ -12,6 +12,7 @@ import { isPassive } from './setup-commands.js'
 
 /** The most commands that get a warning of their own. */
 const WARNINGS_MAX = 20
+const MORE_RIGHTS = 'Clients may have more rights than in Docker'
 const TOOLS = [
   { flagsOf: kafkaAclsFlags, aclsOf: kafkaAcls },
   { flagsOf: rpkAclFlags, aclsOf: rpkAcls },
@@ -20,12 +21,12 @@ const TOOLS = [
 /**
  * Applies only the commands that are sure to run, since a guess could grant a right that production lacks.
  * @param {Service[]} services
- * @param {{ setup: import('./setup-commands.js').SetupCommands, foreign: Service[] }} context `foreign`: the brokers of
- *   clusters that don't start
+ * @param {{ setup: import('./setup-commands.js').SetupCommands, foreign: Service[], allowsEveryone: boolean }} context
+ *   `foreign`: the brokers of clusters that don't start. `allowsEveryone`: a resource without ACLs is open
  * @param {import('./kafka.js').Warn} warn
  * @returns {AclEntry[]}
  */
-export function setupAcls(services, { setup, foreign }, warn) {
+export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
   /** @type {Map<string, AclEntry>} */
   const acls = new Map()
   /** @type {Set<string>} */
@@ -50,8 +51,10 @@ export function setupAcls(services, { setup, foreign }, warn) {
         setup.mark(words)
       } catch (error) {
         const effect = flags.has('remove') ? 'may be left over' : 'may be missing'
+        // A flag that tabmq can't read may be a denial.
+        const mayWiden = allowsEveryone || problem || flags.has('remove') || flags.has('deny-principal')
         skipped.add(
-          `ignored a command of ${service.name}, because ${error.message}. These ACLs ${effect}: ${textOf(flags)}`,
+          `ignored a command of ${service.name}, because ${error.message}. ${mayWiden ? `${MORE_RIGHTS}. ` : ''}These ACLs ${effect}: ${textOf(flags)}`,
         )
         setup.mark(words, 'none')
       }
@@ -59,12 +62,19 @@ export function setupAcls(services, { setup, foreign }, warn) {
 
     const unread = unreadScriptsOf(service, calls.length > 0)
     if (unread.length > 0)
-      warn(`any ACLs that ${service.name} adds in ${unread.join(', ')} are missing, because tabmq can't read that`)
+      warn(
+        `any ACLs that ${service.name} adds in ${unread.join(', ')} are missing, because tabmq can't read that. ${MORE_RIGHTS}, or fewer`,
+      )
     if (service.isCut || (service.errors.length > 0 && (calls.length > 0 || service.commands.length === 0)))
-      warn(`tabmq can't read all commands of ${service.name}, so any ACLs that the others add are missing`)
+      warn(
+        `tabmq can't read all commands of ${service.name}, so any ACLs that the others add are missing. ${MORE_RIGHTS}, or fewer`,
+      )
   }
 
-  for (const sentence of [...skipped].slice(0, WARNINGS_MAX)) warn(sentence)
+  // Those come first, because no refusal in the log will point to them.
+  const widens = (/** @type {string} */ sentence) => Number(sentence.includes(MORE_RIGHTS))
+  const sentences = [...skipped].sort((a, b) => widens(b) - widens(a))
+  for (const sentence of sentences.slice(0, WARNINGS_MAX)) warn(sentence)
   if (skipped.size > WARNINGS_MAX) warn(`ignored ${skipped.size - WARNINGS_MAX} more commands that change ACLs`)
   return [...acls.values()]
 }

@@ -1,5 +1,4 @@
 // Decides which listeners a call of `listen` opens. It opens nothing, so the command can ask before it has a cluster.
-import { AUTHORIZER, STANDARD_AUTHORIZER } from '../../../base/index.js'
 import { accessTo, unmetRules } from '../../access.js'
 import { unenforcedIn } from '../../config/authorization.js'
 import { configuredListeners } from './configured-listeners.js'
@@ -16,12 +15,8 @@ import { givenListeners } from './listener-option.js'
  */
 export function plannedListeners(config, options) {
   const { command, hasAuthorizer } = options
-  // The authorizer may be one that a data folder has kept from an earlier start.
-  const configs = hasAuthorizer ? [config, ...(command?.services ?? []).map((service) => service.config)] : []
-  const unmet = unmetRules(
-    command?.unenforced ??
-      configs.map((one) => unenforcedIn({ [AUTHORIZER]: STANDARD_AUTHORIZER, ...one })).find(Boolean),
-  )
+  // The command has decided this for all of its ports.
+  const unmet = unmetRules(command ? command.unenforced : unenforcedIn(hasAuthorizer ? [config] : []))
   if (unmet.length === 0) return listenersFor(config, options)
 
   const exposure = { host: options.host, insecure: command?.insecure, isProgram: !command }

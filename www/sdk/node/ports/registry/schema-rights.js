@@ -28,7 +28,8 @@ export const schemaRights = (acceptors) => async (user, address, method, url) =>
 }
 
 /**
- * Asks all brokers, and takes any yes. A paused broker does not answer, and one that lacks the current ACLs says no.
+ * Asks all brokers, and takes any yes. A paused broker does not answer, and one that lacks the current ACLs
+ * answers undefined.
  * @param {MessagePort[]} acceptors
  * @param {import('../../../messages.js').AccessQuestion['question']} question
  * @returns {Promise<boolean | undefined>}
@@ -36,15 +37,21 @@ export const schemaRights = (acceptors) => async (user, address, method, url) =>
 async function askBrokers(acceptors, question) {
   if (acceptors.length === 0) return undefined
   const channels = acceptors.map(() => new MessageChannel())
-  let refusals = 0
+  let answers = 0
+  /** @type {false | undefined} */
+  let refusal
   /** @type {NodeJS.Timeout | undefined} */
   let timer
 
   const answer = await new Promise((resolve) => {
-    timer = setTimeout(() => resolve(refusals > 0 ? false : undefined), ANSWER_MS)
+    timer = setTimeout(() => resolve(refusal), ANSWER_MS)
     for (const [at, { port1, port2 }] of channels.entries()) {
       const end = /** @type {MessagePort} */ (/** @type {unknown} */ (port2))
-      port1.once('message', (isAllowed) => (isAllowed || ++refusals === channels.length) && resolve(isAllowed))
+      port1.once('message', (isAllowed) => {
+        if (isAllowed === false) refusal = false
+        if (isAllowed) resolve(true)
+        else if (++answers === channels.length) resolve(refusal)
+      })
       acceptors[at].postMessage({ end, question }, [end])
     }
   })
