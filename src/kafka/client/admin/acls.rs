@@ -9,7 +9,7 @@ use tabmq_protocol::{ErrorCode, Request, StrBytes};
 
 use super::super::ClientError;
 use super::calls::{Acl, AdminCall};
-use super::responses::check;
+use super::errors::check;
 
 /// The filter of a description or a deletion.
 pub(super) fn filter(acl: &Acl) -> DescribeAclsRequest {

@@ -2,6 +2,7 @@
 
 mod acls;
 mod calls;
+mod errors;
 mod fallback;
 mod lost_responses;
 mod missing_topics;

@@ -9,10 +9,10 @@ use tabmq_protocol::consumer_protocol::{
     decode_assignment, decode_subscription, encode_assignment, encode_subscription,
 };
 use tabmq_protocol::error::wire_name;
-use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes, messages};
+use tabmq_protocol::{ApiKey, ErrorCode, Response, messages};
 
 use super::super::net::Net;
-use super::super::{ClientError, FailureKind, NetError, Resource};
+use super::super::{ClientError, FailureKind, NetError};
 use super::acls;
 use super::calls::{
     AdminCall, AdminReply, BrokerDescription, CommittedPartition, CommittedTopic,
@@ -21,57 +21,7 @@ use super::calls::{
     PartitionProducers, QuorumDescription, QuorumReplica, Reassignment, TopicDescription,
     TopicElections, TopicReassignments, TransactionDescription,
 };
-
-/// Fails if `code` is an error, with the response's message and the topic.
-pub(super) fn check(
-    code: i16,
-    message: Option<&StrBytes>,
-    topic: Option<&str>,
-) -> Result<(), ClientError> {
-    match ErrorCode::try_from_code(code) {
-        None => Ok(()),
-        Some(error) => {
-            let error = ClientError::protocol(error, message.map(|message| message.as_str()));
-            Err(topic.map_or(error.clone(), |topic| error.at(topic, None)))
-        }
-    }
-}
-
-/// Fails with the first error, which has the others.
-fn check_all(results: impl Iterator<Item = Result<(), ClientError>>) -> Result<(), ClientError> {
-    let mut errors = results.filter_map(Result::err);
-    match errors.next() {
-        None => Ok(()),
-        Some(first) => Err(ClientError {
-            others: errors.collect(),
-            ..first
-        }),
-    }
-}
-
-/// Like `check`, for the configs of a resource of this type.
-fn check_configs(
-    code: i16,
-    message: Option<&StrBytes>,
-    kind: i8,
-    name: &str,
-) -> Result<(), ClientError> {
-    check(code, message, None).map_err(|error| match (kind, error.code()) {
-        (2, _) => error.about(Resource::Topic(name.to_owned())),
-        (32, Some(ErrorCode::GroupAuthorizationFailed)) => {
-            error.about(Resource::Group(name.to_owned()))
-        }
-        _ => error,
-    })
-}
-
-/// Like `check`, for a request that asks whether a group is of a newer type.
-fn check_newer_group(code: i16, message: Option<&StrBytes>) -> Result<(), ClientError> {
-    match ErrorCode::try_from_code(code) {
-        Some(ErrorCode::GroupIdNotFound | ErrorCode::UnsupportedVersion) => Ok(()),
-        _ => check(code, message, None),
-    }
-}
+use super::errors::{check, check_all, check_configs, check_newer_group};
 
 /// Combines the responses to a call into its result, or fails with their first error.
 pub(super) fn conclude(
