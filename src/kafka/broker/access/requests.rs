@@ -137,7 +137,11 @@ fn check_whole(rights: &Rights<'_>, version: i16, body: &Request) -> Result<(), 
         }
         Request::FindCoordinator(_) if version >= FIND_BATCHED => return Ok(()),
         Request::FindCoordinator(it) if it.key_type == KeyType::Transaction as i8 => Some(&it.key),
-        Request::AddPartitionsToTxn(_) if version >= ADD_BY_BROKER => return as_broker(),
+        Request::AddPartitionsToTxn(it) if version >= ADD_BY_BROKER => {
+            as_broker()?;
+            let mut topics = it.transactions.iter().flat_map(|it| &it.topics);
+            return require(!topics.any(|it| rights.is_hidden(Topic, &it.name)), Topic);
+        }
         Request::AddPartitionsToTxn(it) => Some(&it.v3_and_below_transactional_id),
         Request::InitProducerId(it) => match &it.transactional_id {
             Some(id) => Some(id),

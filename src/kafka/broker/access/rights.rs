@@ -101,7 +101,7 @@ impl<'a> Rights<'a> {
         (!is_waived).then_some(operation)
     }
 
-    fn is_hidden(&self, resource_type: ResourceType, name: &str) -> bool {
+    pub(super) fn is_hidden(&self, resource_type: ResourceType, name: &str) -> bool {
         resource_type == ResourceType::Topic
             && self
                 .caller

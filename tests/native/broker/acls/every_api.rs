@@ -184,7 +184,8 @@ fn a_super_user_reaches_no_hidden_topic() {
         format!("{log:?} {topic:?} {:?}", broker.image().configs(&configs))
     };
     let before = topic_state(&bench);
-    for (key, version) in served() {
+    // EndTxn names no topic. It would end the open transaction, which writes a marker.
+    for (key, version) in served().filter(|(key, _)| *key != ApiKey::EndTxn) {
         let response = ask_as(
             &mut bench,
             BROKER,
