@@ -71,7 +71,7 @@ for (const commit of OLDER)
 
 const LAST = RELEASES[RELEASES.length - 1]
 const REFUSED = /open in another tab, and that tab has another version of tabmq.*: reload .* \(takeOver: true\)/
-const BLOCKED = /^(?![^]*salvage)[^]*needs an upgrade, .* Switch to that tab or close it, and try again/
+const BLOCKED = /^(?![^]*salvage)[^]*an earlier version of tabmq .* Switch to that tab or close it, and try again/
 
 const album = (page, name, ...args) => inTab(page, 'uploads', name, ...args)
 const closes = (page) => until('the tab has closed the cluster', async () => (await album(page, 'role')) === 'closed')

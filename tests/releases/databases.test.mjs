@@ -177,13 +177,29 @@ test('a frozen tab that blocks the upgrade is named as the cause, and its data s
   })
 
   await assert.rejects(inTab(page, 'shop', 'open'), ({ message }) => {
-    assert.match(message, /needs an upgrade, but a tab .* does not respond. Switch to that tab or close it/)
+    assert.match(message, /is open in a tab that .* does not respond. Switch to that tab or close it/)
     assert.doesNotMatch(message, /salvage/)
     return true
   })
   await frozen.close()
   assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
 
+  await inTab(page, 'shop', 'open')
+  assert.deepEqual((await inTab(page, 'shop', 'contents')).topics, contents.topics)
+})
+
+test('storage that is slow to open for the upgrade gets more time than a tab that blocks it', LONG, async (t) => {
+  const { contents, databases } = await storedBy(RELEASES.at(-1))
+  const { page } = await withDatabases(t, databases)
+  // A request that waits behind another one reports no blocking. This one takes 12 s, and changes nothing.
+  await page.evaluate(async () => {
+    const held = indexedDB.open('tabmq/shop/2')
+    await new Promise((resolve) => (held.onsuccess = resolve))
+    const slow = indexedDB.open('tabmq/shop/2', 1000)
+    slow.onupgradeneeded = () => slow.transaction.abort()
+    slow.onerror = (event) => event.preventDefault()
+    setTimeout(() => held.result.close(), 12_000)
+  })
   await inTab(page, 'shop', 'open')
   assert.deepEqual((await inTab(page, 'shop', 'contents')).topics, contents.topics)
 })

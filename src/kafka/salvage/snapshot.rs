@@ -478,10 +478,10 @@ impl Salvage {
         }
 
         self.report.acls = entries_of(self.metadata.acls);
-        if !self.report.acls.is_empty() && !self.metadata.gaps.is_empty() {
+        if !self.metadata.gaps.is_empty() {
             self.report.warnings.push(coded!(
                 "aclsUncertain",
-                "Part of the metadata is lost, so ACLs may be missing, and deleted ones may be back. Check them before you let clients in."
+                "Part of the metadata is lost. If the cluster had ACLs, some may be missing, and deleted ones may be back. Check them before you let clients in."
             ));
         }
 

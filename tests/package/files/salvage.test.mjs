@@ -156,6 +156,8 @@ test('without any index, metadata log and tabmq.json, records and queues are sav
     assert.deepEqual([complete, valuesIn(file)], [false, all])
     assert.deepEqual(missing, [{ topic: '__cluster_metadata', partition: 0, from: '0', to: null }])
     assert.match(warnings[0].text, /Its records are in salvaged-1/)
+    // The lost metadata may have had the only ACL.
+    assert.match(warnings.find(({ code }) => code === 'aclsUncertain').text, /If the cluster had ACLs/)
     const queues = await openQueues(await restored(t, file))
     assert.deepEqual(await drain(await channelOf(t, queues), 'jobs'), numbers(3))
   }

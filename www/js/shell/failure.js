@@ -29,7 +29,7 @@ function kindOf(error) {
   if (name === 'LinkClusterError') return 'link'
   if (name === 'OlderError') return 'older'
   if (hasCode(error, 'newer')) return 'newer'
-  if (hasCode(error, 'reloadNeeded', 'upgradeBlocked')) return 'reload'
+  if (hasCode(error, 'reloadNeeded', 'upgradeBlocked', 'upgradeUnanswered')) return 'reload'
   if (option === 'name') return 'address'
   if (name === 'QuotaExceededError' || hasCode(error, 'quota')) return 'full'
   if (hasCode(error, 'frame')) return 'frame'

@@ -11,6 +11,7 @@ const NOT_DAMAGE_CODES = [
   'siteDataBlocked',
   'unknownConfig',
   'upgradeBlocked',
+  'upgradeUnanswered',
   'wasmRefused',
 ]
 /** Matches the messages of such failures that have no code. */

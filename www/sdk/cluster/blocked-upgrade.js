@@ -5,9 +5,11 @@ import { within } from '../platform/index.js'
 
 /** The time in which other tabs must close their connections, in ms. */
 const CLOSE_WAIT_MS = 10000
+/** The time in which the browser must answer each request, in ms. */
+export const ANSWER_WAIT_MS = 30000
 
 /**
- * Rejects if another tab keeps a database of this cluster from being upgraded.
+ * Rejects if another tab keeps a database of this cluster from being upgraded, or if the browser does not answer.
  * @param {string} name
  */
 export async function checkUpgradable(name) {
@@ -20,24 +22,48 @@ export async function checkUpgradable(name) {
   )
   if (older.length === 0) return
 
-  const why = coded(
+  /** @type {Set<string>} */
+  const blocked = new Set()
+  const probes = Promise.all(older.map((database) => untilUpgradable(database, blocked)))
+  const late = () => new TabmqStartError(blocked.size > 0 ? whyBlocked(name) : whyUnanswered(name))
+  await within(CLOSE_WAIT_MS, probes, late).catch((error) => {
+    if (blocked.size > 0) throw error
+    // The disk may be slow. But a browser also reports no blocking if the other tab never gets to see the request.
+    return within(ANSWER_WAIT_MS - CLOSE_WAIT_MS, probes, late)
+  })
+}
+
+/** @param {string} name */
+const whyBlocked = (name) =>
+  coded(
     'upgradeBlocked',
-    "Cluster '{name}' needs an upgrade, but a tab with an earlier version of tabmq has it open and does not respond. Switch to that tab or close it, and try again. The data is unchanged.",
+    "Cluster '{name}' is open in a tab that has an earlier version of tabmq and does not respond. Switch to that tab or close it, and try again. The data is unchanged.",
     { name },
   )
-  await within(CLOSE_WAIT_MS, Promise.all(older.map(untilUpgradable)), () => new TabmqStartError(why))
-}
+
+/** @param {string} name */
+const whyUnanswered = (name) =>
+  coded(
+    'upgradeUnanswered',
+    "The storage of cluster '{name}' has not answered within {seconds} s. A frozen tab with an earlier version of tabmq may have it open. Switch to that tab or close it, and try again. The data is unchanged.",
+    { name, seconds: ANSWER_WAIT_MS / 1000 },
+  )
 
 /**
  * Asks for an upgrade, and aborts it when it begins. A blocked request can't be withdrawn, so a real one would lock
  * the other tab out when it wakes up, long after this start has failed.
  * @param {string} database
+ * @param {Set<string>} blocked has the database while the browser says that another connection blocks it
  * @returns {Promise<void>}
  */
-function untilUpgradable(database) {
+function untilUpgradable(database, blocked) {
   return new Promise((resolve) => {
     const request = indexedDB.open(database, DATABASE_VERSION)
-    request.onupgradeneeded = () => request.transaction?.abort()
+    request.onblocked = () => blocked.add(database)
+    request.onupgradeneeded = () => {
+      blocked.delete(database)
+      request.transaction?.abort()
+    }
     request.onerror = (event) => {
       event.preventDefault()
       resolve()

@@ -11,13 +11,11 @@ import {
 } from '../base/index.js'
 import { jobFilesDatabase, within } from '../platform/index.js'
 import { released, withReserve } from '../broker/index.js'
-import { checkUpgradable } from './blocked-upgrade.js'
+import { ANSWER_WAIT_MS, checkUpgradable } from './blocked-upgrade.js'
 import { warnOfWipe } from './catalog-watch.js'
 
 /** The time for which another tab may keep a database open before its deletion fails, in ms. */
 const DELETE_WAIT_MS = 10000
-/** The time in which the browser must answer each request, in ms. */
-const ANSWER_WAIT_MS = 30000
 /**
  * How often a write that the quota refuses makes the browser free space. It is a count and not a timeout, because a
  * busy machine needs just as many steps, only more slowly.

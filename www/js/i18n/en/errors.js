@@ -260,7 +260,9 @@ export default {
   'error.otherScript': '{script} has another version of tabmq than the page. Reload the page.',
   'error.newer': 'The cluster was written by a newer version of tabmq, and stays as it is: {cause}',
   'error.upgradeBlocked':
-    "Cluster '{name}' needs an upgrade, but a tab with an earlier version of tabmq has it open and does not respond. Switch to that tab or close it, and try again.",
+    "Cluster '{name}' is open in a tab that has an earlier version of tabmq and does not respond. Switch to that tab or close it, and try again.",
+  'error.upgradeUnanswered':
+    "The storage of cluster '{name}' has not answered within {seconds} s. A frozen tab with an earlier version of tabmq may have it open. Switch to that tab or close it, and try again.",
   'error.metadataGone': "Cluster '{name}' has lost the databases with its metadata. Its other data stays as it is.",
   'error.listDamaged': "The list of the brokers of cluster '{name}' is damaged. Its data stays as it is.",
   'error.salvageOpen': "Cluster '{name}' is open. Export it in its menu, or close it in all tabs.",
@@ -270,7 +272,7 @@ export default {
   'error.topicUnnamed': 'The name of a topic is lost. Its records are in {topic}.',
   'error.queueUnnamed': 'The definition of a queue is lost. Its messages are in {queue}.',
   'error.aclsUncertain':
-    'Part of the metadata is lost, so ACLs may be missing, and deleted ones may be back. Check them before you let clients in.',
+    'Part of the metadata is lost. If the cluster had ACLs, some may be missing, and deleted ones may be back. Check them before you let clients in.',
   'error.recordsUnindexed': 'Some records were found in a damaged or unfinished write. Later records may be lost.',
   'error.brokerUnsound':
     'The storage of broker {id} is damaged or missing. More records than those listed may be lost, and deleted ones may be back.',

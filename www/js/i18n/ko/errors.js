@@ -247,7 +247,9 @@ export default {
   'error.otherScript': '{script}의 tabmq 버전이 페이지와 다릅니다. 페이지를 새로 고치세요.',
   'error.newer': '더 새로운 버전의 tabmq가 쓴 클러스터여서 그대로 둡니다. {cause}',
   'error.upgradeBlocked':
-    '{name} 클러스터를 업그레이드해야 하지만, 이전 버전의 tabmq로 이 클러스터를 연 탭이 응답하지 않습니다. 그 탭으로 전환하거나 그 탭을 닫고 다시 시도하세요.',
+    '{name} 클러스터가 이전 버전의 tabmq를 쓰는 탭에 열려 있고, 그 탭이 응답하지 않습니다. 그 탭으로 전환하거나 탭을 닫은 뒤 다시 시도하세요.',
+  'error.upgradeUnanswered':
+    '{name} 클러스터의 저장소가 {seconds}초 안에 응답하지 않았습니다. 이전 버전의 tabmq를 쓰는 멈춘 탭에 열려 있을 수 있습니다. 그 탭으로 전환하거나 탭을 닫은 뒤 다시 시도하세요.',
   'error.metadataGone': '{name} 클러스터의 메타데이터가 든 데이터베이스가 없어졌습니다. 나머지 데이터는 그대로 둡니다.',
   'error.listDamaged': '{name} 클러스터의 브로커 목록이 손상되었습니다. 데이터는 그대로 둡니다.',
   'error.salvageOpen': '{name} 클러스터가 열려 있습니다. 클러스터 메뉴에서 내보내거나 모든 탭에서 닫으세요.',
@@ -257,7 +259,7 @@ export default {
   'error.topicUnnamed': '토픽 이름 하나가 유실되었습니다. 그 레코드는 {topic} 토픽에 있습니다.',
   'error.queueUnnamed': '큐 정의 하나가 유실되었습니다. 그 메시지는 {queue} 큐에 있습니다.',
   'error.aclsUncertain':
-    '메타데이터 일부가 유실되어 ACL이 빠졌거나 삭제한 ACL이 되살아났을 수 있습니다. 클라이언트를 연결하기 전에 ACL을 확인하세요.',
+    '메타데이터 일부가 유실되었습니다. 클러스터에 ACL이 있었다면 일부가 빠졌거나 삭제한 ACL이 되살아났을 수 있습니다. 클라이언트를 연결하기 전에 ACL을 확인하세요.',
   'error.recordsUnindexed':
     '손상되었거나 끝나지 않은 쓰기에서 일부 레코드를 찾았습니다. 그 뒤의 레코드는 유실되었을 수 있습니다.',
   'error.brokerUnsound':
