@@ -1,10 +1,11 @@
 // What 1,000 ACLs cost produce and fetch, beside a cluster without an authorizer.
 //
 // Both clusters have one broker in memory, and the same user logs in at both over TCP. The client repeats one encoded
-// request and only counts the responses, so that the broker is the limit and a check can't hide behind a slow client.
+// request and only counts the responses. It shares the cluster's process and may still limit the rate, so the table
+// also has the processor time of all threads per request. That includes the client's, which is the same on both sides.
 import assert from 'node:assert/strict'
 import { Client } from '../../tests/support/kafka-wire/client.mjs'
-import { median, ratiosTo, whole } from '../harness/figures.js'
+import { column, median, ratiosTo, whole } from '../harness/figures.js'
 import { nodePackage, report, sized } from '../harness/job.mjs'
 import { makeRecords } from '../harness/records.js'
 import { inTurns } from '../harness/turns.mjs'
@@ -36,11 +37,17 @@ export async function measure() {
     // Producing deletes the batch that is fetched.
     for (const api of /** @type {const} */ (['fetch', 'produce'])) {
       const [plain, checked] = await inTurns(`${api} ${name}`, ROUNDS, sides, (side) => side[api]())
-      rows.push([`${api} ${name}`, whole(median(plain)), whole(median(checked)), ratiosTo(checked, plain)])
+      const compared = (/** @type {'perSecond' | 'micros'} */ field) => {
+        const without = column(plain, field)
+        const withAcls = column(checked, field)
+        return [whole(median(without)), whole(median(withAcls)), ratiosTo(withAcls, without)]
+      }
+      rows.push([`${api} ${name}`, ...compared('perSecond'), ...compared('micros')])
     }
     await Promise.all(sides.map((side) => side.close()))
   }
-  await report('acls', ['requests/s', 'no authorizer', '1,000 ACLs', 'ratio'], rows)
+  const columnsOf = (/** @type {string} */ unit) => [`${unit}, no authorizer`, `${unit}, 1,000 ACLs`, 'ratio']
+  await report('acls', ['request', ...columnsOf('requests/s'), ...columnsOf('processor µs')], rows)
 }
 
 /** @param {string} address */
@@ -52,7 +59,7 @@ async function createAcls(address) {
 }
 
 /**
- * Opens a cluster whose topics have one batch each. `fetch` and `produce` resolve with requests per second.
+ * Opens a cluster whose topics have one batch each. `fetch` and `produce` resolve with the figures of `repeat`.
  * @param {Load} load
  * @param {boolean} hasAcls
  */
@@ -79,17 +86,23 @@ async function open(load, hasAcls) {
   let end = load.records
   return {
     async fetch() {
-      const { perSecond, bytes } = await repeat(address, LOGIN, 'Fetch 12', fetch, count)
+      const { bytes, ...figures } = await repeat(address, LOGIN, 'Fetch 12', fetch, count)
       assert.ok(bytes > count * topics.length * load.records * load.bytes, 'Some fetches have brought no records.')
-      return perSecond
+      return figures
     },
     async produce() {
-      const { perSecond } = await repeat(address, LOGIN, 'Produce 9', { acks: -1, timeoutMs: 30_000, topicData }, count)
+      const { perSecond, micros } = await repeat(
+        address,
+        LOGIN,
+        'Produce 9',
+        { acks: -1, timeoutMs: 30_000, topicData },
+        count,
+      )
       end += count * load.records
       // This frees the memory, and fails unless all records were written.
       for (const topic of topics)
         await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: String(end) }] })
-      return perSecond
+      return { perSecond, micros }
     },
     close: () => cluster.close(),
   }

@@ -8,7 +8,7 @@ const OUTSTANDING = 16
 const LENGTH_BYTES = 4
 
 /**
- * Resolves with the requests per second, and the size of all responses.
+ * Resolves with the requests per second, the process's processor time per request in µs, and the size of all responses.
  * @param {string} address
  * @param {{ user: string, password: string }} login
  * @param {string} what the API and the version, as in 'Fetch 12'
@@ -21,9 +21,11 @@ export async function repeat(address, { user, password }, what, body, count) {
   await exchange(socket, authenticate(`\0${user}\0${password}`), 1)
 
   const frame = frameOf(what, body)
+  const before = process.cpuUsage()
   const ms = await timed(() => exchange(socket, frame, count))
+  const cpu = process.cpuUsage(before)
   socket.destroy()
-  return { perSecond: (1000 * count) / ms, bytes: socket.bytesRead }
+  return { perSecond: (1000 * count) / ms, micros: (cpu.user + cpu.system) / count, bytes: socket.bytesRead }
 }
 
 /**

@@ -41,11 +41,25 @@ test('each request is allowed, refused or answered in part as by Kafka', asRecor
 test('with allow.everyone.if.no.acl.found, a resource is open until it has an ACL', asRecorded(SETUPS.open))
 test('kafka-acls prints what it prints with Kafka', { skip: lacksJava() }, asRecorded(SETUPS.tool))
 
-test('the comparison sends each API that clients may call as a user without rights', async () => {
+/** The APIs that refuse nobody. Those that list leave out what the user may not describe. */
+const NEVER_REFUSED = [
+  'ApiVersions',
+  'DescribeCluster',
+  'ListGroups',
+  'ListTransactions',
+  'SaslAuthenticate',
+  'SaslHandshake',
+]
+
+test('the comparison has a refusal of each API that clients may call, for a user without rights', async () => {
   const answers = (await Promise.all(Object.keys(SETUPS.closed.scenarios).map(recorded))).flat()
-  const sent = new Set(answers.filter(({ rights }) => rights === NOTHING).map(({ what }) => what.split(' ')[0]))
-  assert.ok(API_KEYS.has('Produce'))
-  assert.deepEqual([...API_KEYS.keys().filter((api) => !sent.has(api))], [])
+  const withoutRights = answers.filter(({ rights }) => rights === NOTHING)
+  /** @param {typeof answers} some */
+  const apisNotIn = (some) => [...API_KEYS.keys()].filter((api) => !some.some(({ what }) => what.startsWith(`${api} `)))
+  assert.deepEqual(apisNotIn(withoutRights), [])
+  // A super user's requests are recorded as without rights too, so only a refusal shows that an API is checked.
+  const refusals = withoutRights.filter(({ answer }) => answer.includes('AuthorizationFailed'))
+  assert.deepEqual(apisNotIn(refusals).sort(), NEVER_REFUSED)
 })
 
 test("a request for all users' credentials is refused, which Kafka never answers", async (t) => {
