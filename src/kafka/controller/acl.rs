@@ -39,7 +39,7 @@ pub struct Identity {
 
 impl Acl {
     /// The ACL that a request asks for, or why it is invalid.
-    pub(super) fn new(asked: &AclCreation) -> Result<Self, String> {
+    pub fn new(asked: &AclCreation) -> Result<Self, String> {
         let invalid = |field: &str, code: i8| format!("An ACL can't have the {field} {code}.");
         let acl = Self {
             resource_type: ResourceType::from_code(asked.resource_type)

@@ -1,6 +1,6 @@
 // A cluster's ACLs through its start, resets, restarts, snapshots and migrations.
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
@@ -12,6 +12,14 @@ import { defer, freePorts, open, sendTo, tabmq, until } from '../../support/node
 const START = 'ALLOW ann READ TOPIC orders'
 const LATER = 'DENY ANONYMOUS ALL TOPIC pay'
 const OPEN_BY_DEFAULT = { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': true }
+/** Fields that have the right type, but that brokers refuse. */
+const REFUSED_BY_BROKERS = [
+  { principal: 'ann' },
+  { host: '' },
+  { host: '10.0.0.0/33' },
+  { resourceName: '' },
+  acl('ALLOW ann ALTER CLUSTER mine'),
+]
 
 const start = (t, options = {}) => open(t, { brokers: 1, config: AUTHORIZER, ...options })
 const adminOf = (cluster) => cluster.kafka().admin()
@@ -36,7 +44,28 @@ test('the option acls is refused without an authorizer, or with a wrong entry', 
   await refuses({ config: {}, acls: [acl(START)] }, /^acls: .*without an authorizer.*authorizer\.class\.name/)
   await refuses({ acls: START }, /^acls: must be a list/)
   await refuses({ acls: [acl(START), { ...acl(START), host: 1 }] }, /^acls: entry 1: host: must be a text/)
-  await refuses({ acls: [{ ...acl(START), principal: 'ann' }] }, /^acls: .*'ann' on 'orders'/)
+})
+
+test('a start that refuses one of its ACLs stores none', async (t) => {
+  const dataDir = scratch(t)
+  const refuses = (acls, message) => assert.rejects(start(t, { dataDir, acls }), { name: 'TabmqOptionError', message })
+  for (const wrong of REFUSED_BY_BROKERS) await refuses([acl(START), { ...acl(START), ...wrong }], /^acls: entry 1: /)
+  assert.ok(!readdirSync(dataDir).includes('broker-1'))
+
+  const large = Array.from({ length: 400 }, (_, at) => acl(`ALLOW ann READ TOPIC ${String(at).padEnd(32_000, 'x')}`))
+  await refuses(large, /^acls: the cluster would have \d+ bytes of ACLs/)
+  assert.deepEqual(await aclsOf(await start(t, { dataDir })), [])
+})
+
+test('a start creates only the missing ACLs, and does not blame the option for a timeout', async (t) => {
+  const dataDir = scratch(t)
+  const first = await start(t, { dataDir, acls: [acl(START)] })
+  const timeout = Object.assign(new Error('no controller'), { type: 'REQUEST_TIMED_OUT' })
+  t.mock.method(Object.getPrototypeOf(adminOf(first)), 'createAcls', () => Promise.reject(timeout))
+  await first.close()
+
+  await (await start(t, { dataDir, acls: [acl(START)] })).close()
+  await assert.rejects(start(t, { dataDir, acls: [START, LATER].map(acl) }), (error) => error === timeout)
 })
 
 test('a reset returns to the ACLs of the start, also from a joined page, unless it keeps the definitions', async (t) => {
@@ -89,6 +118,20 @@ test("a restore adds the snapshot's ACLs before its records, and takes them back
   }
 })
 
+test("a restore that fails between its reset and its first write takes the snapshot's ACLs back", async (t) => {
+  const file = await protectedSnapshot(t)
+  const cluster = await start(t, { acls: [acl(START)] })
+  const prototype = Object.getPrototypeOf(adminOf(cluster))
+  const { listTopics } = prototype
+  t.mock.method(prototype, 'listTopics', async function () {
+    const { resources } = await this.describeAcls(acl(LATER))
+    if (resources.length > 0) throw new Error('no answer')
+    return listTopics.call(this)
+  })
+  await assert.rejects(cluster.restore(file, { reset: true }), { why: 'afterReset', detail: 'no answer' })
+  assert.deepEqual(await aclsOf(cluster), [START])
+})
+
 test('a topic that is closed before and after is never open during a reset or a restore', async (t) => {
   const file = await protectedSnapshot(t)
   // Each of these ACLs closes the topic to everybody else.
@@ -137,11 +180,12 @@ test('a snapshot with a wrong ACL is refused before the reset', async (t) => {
   const files = unzipSync(await protectedSnapshot(t))
   const cluster = await start(t, { topics: ['mine'] })
   await add(cluster, START)
-  for (const wrong of [{ operation: 1 }, { principal: 'ann' }, { host: '' }]) {
+  for (const wrong of [{ operation: 1 }, ...REFUSED_BY_BROKERS]) {
     const manifest = { ...JSON.parse(strFromU8(files['manifest.json'])), acls: [{ ...acl(LATER), ...wrong }] }
     const file = zipSync({ ...files, 'manifest.json': strToU8(JSON.stringify(manifest)) })
     await assert.rejects(cluster.restore(file, { reset: true }), { why: 'wrong', place: 'acls[0]' })
   }
+  assert.deepEqual(await adminOf(cluster).listTopics(), ['mine'])
   assert.deepEqual(await aclsOf(cluster), [START])
 })
 
@@ -161,6 +205,26 @@ test('migrate copies no ACL, and says how many its source has', async (t) => {
   await source.close()
   await warns(dataDir, false)
   assert.deepEqual([await aclsOf(to), warn.mock.callCount()], [[], 0])
+})
+
+test('brokers that do not list their ACLs stop no migration, and do not delay the abort of a snapshot', async (t) => {
+  const from = await start(t, { topics: ['pay'], acls: [acl(START)] })
+  const to = await start(t)
+  const prototype = Object.getPrototypeOf(adminOf(from))
+  const { describeAcls } = prototype
+  const failing = t.mock.method(prototype, 'describeAcls', () => Promise.reject(new Error('no answer')))
+  assert.doesNotMatch((await migrate({ from, to, dryRun: true, queues: false })).warnings.join(), /ACL/)
+  assert.equal(failing.mock.callCount(), 1)
+
+  const aborting = new AbortController()
+  failing.mock.mockImplementation(async function (filter) {
+    await from.pause(1)
+    const described = describeAcls.call(this, filter)
+    aborting.abort()
+    return described
+  })
+  await assert.rejects(from.snapshot({ signal: aborting.signal }), { name: 'AbortError' })
+  await from.resume(1)
 })
 
 test("--load brings a snapshot's ACLs, and the control port saves and resets them", async (t) => {

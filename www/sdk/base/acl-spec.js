@@ -72,7 +72,7 @@ function unmet(value, range, isFilter) {
   if (range) {
     const [constants, min, max] = range
     if (Number.isInteger(value) && Number(value) >= (isFilter ? ANY : min) && Number(value) <= max) return undefined
-    return `one of ${constants} but UNKNOWN${isFilter ? '' : ' and those for filters'}, not ${String(value)}`
+    return `one of ${constants} other than UNKNOWN${isFilter ? '' : ', ANY and MATCH'}, not ${String(value)}`
   }
   if (typeof value !== 'string') return isFilter && value === undefined ? undefined : 'a text'
   const isLong = value.length * 3 > TEXT_BYTES_MAX && new TextEncoder().encode(value).length > TEXT_BYTES_MAX

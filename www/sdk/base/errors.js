@@ -150,7 +150,7 @@ const SNAPSHOT = {
   fewBrokers: (/** @type {string[]} */ names) =>
     `too few replicas of ${names} are running, so nothing was deleted. Start the brokers that are down`,
   afterReset: () =>
-    "the restore failed after the reset had begun, so the cluster's data may be gone or incomplete. Remove this cause, and restore with the option reset again",
+    "the restore failed after the reset had begun, so the cluster's data may be gone or incomplete, and its ACLs changed. Remove this cause, and restore with the option reset again",
   topicsExist: (/** @type {string[]} */ names) =>
     `these topics exist already: ${names.join(', ')}. Delete them, or restore with the option reset`,
   groupsHaveMembers: (/** @type {string[]} */ names) => `these groups have members: ${names.join(', ')}`,

@@ -19,6 +19,7 @@ import { Losses } from './losses.js'
 import { isReady, startAll, statesOf, untilFenced } from './opening.js'
 import { warnOfRefusedClients } from './refused-clients.js'
 import { checkConfigNames, rereadFiles, settle, unstoredSettingsOf, withNoExpiry } from './settings.js'
+import { checkStartAcls } from './start-acls.js'
 import { checkStartTopics, configureAutoCreated } from './start-topics.js'
 import { warnOfStorage } from './storage-problems.js'
 import { Workers } from './workers.js'
@@ -131,7 +132,8 @@ export class Cluster {
     const { forBrokers: config, all } = sortConfigs(this.#options.config)
     this.#config = all
     checkConfigNames(Object.keys(config).filter((name) => config[name] !== null))
-    const { brokers, topics = [], clusterId } = this.#options
+    const { brokers, topics = [], acls = [], clusterId } = this.#options
+    checkStartAcls(acls)
     await this.#catalog.open(brokers, (count) => checkStartTopics(topics, count), clusterId)
     // A config that a newer version has stored can be removed, although this one does not know it.
     checkConfigNames(Object.keys(config).filter((name) => !Object.hasOwn(this.settings?.config ?? {}, name)))

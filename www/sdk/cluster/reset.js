@@ -66,15 +66,20 @@ export class Reset {
    * @template T
    * @param {import('../files/restore.js').ResetHooks<T>} refill
    */
-  async run({ check, fill, hasJournal, acls = [] }) {
+  async run({ check, fill, undo, hasJournal, acls = [] }) {
     await check?.()
     const refill = async () => {
       const [topics, earlierAcls] = await Promise.all([this.#listTopics(), this.#listAcls()])
       await this.#empty(topics)
       // The old records are gone and no new one is there, so neither is ever under the other's ACLs.
       await this.#replaceAcls(earlierAcls, acls)
-      await this.#noteDeleted(topics.map(({ name, partitions }) => ({ name, partitions: partitions.length })))
-      return fill()
+      try {
+        await this.#noteDeleted(topics.map(({ name, partitions }) => ({ name, partitions: partitions.length })))
+        return await fill()
+      } catch (error) {
+        await undo?.(error)
+        throw error
+      }
     }
     // After a check, `memoryBytes` is lifted during the hold: the check has found room for the records, but can't know
     // in advance what else the brokers will store with them.

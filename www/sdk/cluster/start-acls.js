@@ -1,11 +1,15 @@
 // The ACLs that a cluster has from its start.
 import { ACLS_MAX, TabmqOptionError, aclOf, list, messageOf } from '../base/index.js'
-import { changeAcls } from '../files/index.js'
+import { listAcls } from '../kafka/index.js'
+import { aclsWithout, changeAcls, excessOfAcls, firstRefusedAcl } from '../files/index.js'
 
 /** @import { AclEntry } from '../index.js' */
 
+/** The errors with which brokers refuse an ACL, and more ACLs than their limit. */
+const REFUSALS = ['INVALID_REQUEST', 'POLICY_VIOLATION']
+
 /**
- * Checks the option `acls`.
+ * Checks the shape of the option `acls`.
  * @param {unknown} given
  */
 export function startAcls(given) {
@@ -22,6 +26,18 @@ export function startAcls(given) {
 }
 
 /**
+ * Refuses what the brokers would refuse, because they would still store the other entries.
+ * @param {AclEntry[]} acls
+ * @param {AclEntry[]} stored those that the cluster has
+ */
+export function checkStartAcls(acls, stored = []) {
+  const refused = firstRefusedAcl(acls)
+  if (refused) throw new TabmqOptionError('acls', `entry ${refused.index}: ${refused.why}`)
+  const excess = excessOfAcls(aclsWithout([...stored, ...acls]))
+  if (excess) throw new TabmqOptionError('acls', excess)
+}
+
+/**
  * Creates those that are missing. It uses an ordinary client, which brokers without an authorizer refuse.
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {AclEntry[]} acls
@@ -31,14 +47,16 @@ export async function ensureStartAcls(cluster, acls, signal) {
   if (acls.length === 0) return
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin({ signal })
   try {
-    await changeAcls(admin, { add: acls })
+    const stored = await listAcls(admin)
+    checkStartAcls(acls, stored)
+    await changeAcls(admin, { add: aclsWithout(acls, stored) })
   } catch (error) {
     if (error?.type === 'SECURITY_DISABLED')
       throw new TabmqOptionError(
         'acls',
         "would have no effect without an authorizer. Set the config 'authorizer.class.name' to 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'",
       )
-    throw error?.type ? new TabmqOptionError('acls', error.message) : error
+    throw REFUSALS.includes(error?.type) ? new TabmqOptionError('acls', error.message) : error
   } finally {
     await admin.disconnect().catch(() => {})
   }

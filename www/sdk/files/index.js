@@ -8,6 +8,7 @@ export { checkManifestSize, folderOf, manifestIn, parseManifest, written } from 
 export { restore } from './restore.js'
 export { HAS_MEMBERS, REPLACING_CLIENTS, withoutMembers } from './running-app.js'
 export { fromAllCoordinators, markersWritten, takeSnapshot, withoutTopicIds } from './snapshot.js'
+export { excessOfAcls, firstRefusedAcl } from './acl-checks.js'
 export { ACLS_CLIENT, aclsWithout, changeAcls, storedAcls } from './stored-acls.js'
 export { CURRENT, checkTopicFiles, importTopic, joined } from './topic-files.js'
 export { RESTORE_TOPIC, UnfinishedRestores } from './unfinished.js'

@@ -28,6 +28,7 @@
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
 import { JOURNAL_TOPIC, TabmqSnapshotError, aclOf, messageOf } from '../base/index.js'
+import { firstRefusedAcl } from './acl-checks.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
@@ -85,6 +86,9 @@ export function read(files) {
   const found = manifestIn(Object.keys(files))
   const root = directoryOf(found)
   const manifest = parseManifest(files[found])
+  // This needs the wasm, which the command has not loaded yet when it parses a manifest.
+  const refused = firstRefusedAcl(manifest.acls ?? [])
+  if (refused) throw failure(`acls[${refused.index}]`, 'wrong', refused.why)
   /** @type {Record<string, Files>} */
   const byTopic = Object.fromEntries(manifest.topics.map(({ topic }) => [topic, {}]))
   const taken = new Set([found])
@@ -296,12 +300,8 @@ function whole(value, place, min = 0) {
  */
 function acl(value, place) {
   try {
-    aclOf(value)
+    return aclOf(value)
   } catch (error) {
     throw failure(place, 'wrong', messageOf(error))
   }
-  // Brokers refuse these too, but only when a reset has deleted the cluster's data.
-  const { resourceName, principal, host } = value
-  if (!resourceName || !host || !principal.includes(':')) throw failure(place, 'wrong')
-  return aclOf(value)
 }

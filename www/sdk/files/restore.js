@@ -70,6 +70,7 @@ const POLL_MS = 1
  * @typedef {object} ResetHooks
  * @property {() => Promise<void>} [check]
  * @property {() => Promise<T>} fill
+ * @property {(reason: unknown) => Promise<void>} [undo] follows a failure after the data and the ACLs were replaced
  * @property {boolean} [hasJournal]
  * @property {import('../index.js').AclEntry[]} [acls] those that the cluster has when `fill` begins
  */
@@ -157,14 +158,16 @@ export async function restore(cluster, file, given, target) {
     }
 
     const acls = new RestoredAcls(cluster, manifest.acls ?? [])
-    await acls.prepare(resets ? await target.startAcls() : undefined)
+    await acls.prepare(resets ? await target.startAcls() : undefined, signal)
 
     const began = Date.now()
     /** @type {import('./room.js').PlacedLog[]} */
     let placed = []
+    let hasWriter = false
     const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest, began), change)
     const change = async (/** @type {() => Promise<void>} */ commit) => {
       const writer = new RestoreWriter(cluster, admin, followsReset, signal)
+      hasWriter = true
       try {
         await writer.acls(acls)
         await writer.makeRoom(replaced)
@@ -217,7 +220,9 @@ export async function restore(cluster, file, given, target) {
         signal?.throwIfAborted()
         isChecked = true
       }
-      return reset({ check, fill, hasJournal, acls: manifest.acls }).catch((error) => {
+      // The reset adds the snapshot's ACLs. Once there is a writer, it decides whether records still need them.
+      const undo = async (/** @type {unknown} */ reason) => (hasWriter ? undefined : undoAcls(acls, reason))
+      return reset({ check, fill, undo, hasJournal, acls: manifest.acls }).catch((error) => {
         throw isChecked ? afterReset(error, signal) : error
       })
     }
@@ -226,6 +231,18 @@ export async function restore(cluster, file, given, target) {
     return hasJournal ? holdQueues('replace', fillWithClientsHeld) : fillWithClientsHeld()
   }
 }
+
+/**
+ * @param {string[]} names
+ * @param {unknown} reason why the restore has failed
+ */
+const leftOver = (names, reason) => new TabmqSnapshotError('leftOver', { names, detail: messageOf(reason) })
+
+/**
+ * @param {RestoredAcls} acls
+ * @param {unknown} reason why the restore has failed
+ */
+const undoAcls = (acls, reason) => acls.undo().catch(() => Promise.reject(leftOver(['the ACLs'], reason)))
 
 /**
  * After an abort, the error inherits from the signal's reason, so that a program still recognises it. The reason itself
@@ -585,9 +602,8 @@ class RestoreWriter {
         })
     }
     // Records that are left over keep their ACLs.
-    if (notUndone.size === 0) await this.#acls?.undo().catch(() => notUndone.add('the ACLs'))
-    if (notUndone.size > 0)
-      throw new TabmqSnapshotError('leftOver', { names: [...notUndone], detail: messageOf(reason) })
+    if (notUndone.size > 0) throw leftOver([...notUndone], reason)
+    if (this.#acls) await undoAcls(this.#acls, reason)
   }
 
   /**

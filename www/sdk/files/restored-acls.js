@@ -1,15 +1,12 @@
 // The ACLs of a snapshot that is being restored. A cluster without an authorizer stores them too, so that its next
 // snapshot has them and an authorizer enforces them later.
-import { ACLS_MAX, ALL_ACLS } from '../base/index.js'
+import { ALL_ACLS } from '../base/index.js'
+import { excessOfAcls } from './acl-checks.js'
 import { tooLarge } from './room.js'
 import { aclsWithout, changeAcls, storedAcls, withAclsAdmin } from './stored-acls.js'
 
 /** @import { AclEntry } from '../index.js' */
 /** @import { Admin } from '../kafka/index.js' */
-
-/** The limit of src/kafka/controller/limits.rs, and what it counts for an ACL besides its texts. */
-const BYTES_MAX = 12 << 20
-const FIXED_BYTES = 32
 
 export class RestoredAcls {
   #cluster
@@ -32,15 +29,13 @@ export class RestoredAcls {
   /**
    * Rejects if they don't fit. The cluster's own count even with a reset, which removes them last.
    * @param {AclEntry[]} [afterReset] those to which a reset returns, if the restore begins with one
+   * @param {AbortSignal} [signal]
    */
-  async prepare(afterReset) {
+  async prepare(afterReset, signal) {
     if (this.#saved.length === 0) return
-    const stored = await storedAcls(this.#cluster)
-    const all = aclsWithout([stored, afterReset ?? [], this.#saved].flat())
-    if (all.length > ACLS_MAX) throw tooLarge(`the cluster would have ${all.length} ACLs, and may have ${ACLS_MAX}`)
-    const texts = all.map(({ resourceName, principal, host }) => resourceName + principal + host).join('')
-    const bytes = FIXED_BYTES * all.length + new TextEncoder().encode(texts).length
-    if (bytes > BYTES_MAX) throw tooLarge(`the cluster would have ${bytes} bytes of ACLs, and may have ${BYTES_MAX}`)
+    const stored = await storedAcls(this.#cluster, { signal })
+    const excess = excessOfAcls(aclsWithout([stored, afterReset ?? [], this.#saved].flat()))
+    if (excess) throw tooLarge(excess)
     this.#added = aclsWithout(this.#saved, afterReset ?? stored)
   }
 

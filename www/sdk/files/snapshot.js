@@ -203,7 +203,7 @@ function saveCluster(cluster, given, holdQueues) {
       missing,
       jobFiles,
       // They are read last, so that no saved record is newer than its ACLs.
-      acls: await storedAcls(cluster),
+      acls: await storedAcls(cluster, { signal }),
       ...(outlasted.length > 0 && { outlasted }),
     }
 

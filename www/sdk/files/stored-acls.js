@@ -9,6 +9,7 @@ import { CURRENT } from './topic-files.js'
 
 /** @import { AclEntry, Admin } from '../index.js' */
 /** @typedef {Pick<import('../tabs/cluster-tab.js').ClusterTab, 'kafka'>} Cluster */
+/** @typedef {{ signal?: AbortSignal | undefined, timeout?: number }} Limits */
 
 /** Brokers let this client read and change the stored ACLs even if they have no authorizer. */
 export const ACLS_CLIENT = 'tabmq-acls'
@@ -20,14 +21,18 @@ const { ALLOW, DENY } = AclPermissionTypes
  * @template T
  * @param {Cluster} cluster
  * @param {(admin: import('../kafka/index.js').Admin) => Promise<T>} work
+ * @param {Limits} [limits]
  */
-export async function withAclsAdmin(cluster, work) {
-  const admin = cluster.kafka({ clientId: ACLS_CLIENT, [CURRENT]: true }).admin()
+export async function withAclsAdmin(cluster, work, limits = {}) {
+  const admin = cluster.kafka({ clientId: ACLS_CLIENT, [CURRENT]: true }).admin(limits)
   return work(admin).finally(() => admin.disconnect())
 }
 
-/** @param {Cluster} cluster */
-export const storedAcls = (cluster) => withAclsAdmin(cluster, listAcls)
+/**
+ * @param {Cluster} cluster
+ * @param {Limits} [limits]
+ */
+export const storedAcls = (cluster, limits) => withAclsAdmin(cluster, listAcls, limits)
 
 /** @param {AclEntry} acl */
 const keyOf = (acl) => JSON.stringify(aclOf(acl))

@@ -3,6 +3,7 @@
 //! The broker is a state machine that does no I/O. This host turns each message, timer and storage
 //! result into an `Input`, and carries out all of the broker's `Output`s before the next input.
 
+mod acl_refusal;
 mod clients;
 mod config;
 mod config_names;

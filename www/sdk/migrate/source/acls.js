@@ -11,15 +11,21 @@ const TIMEOUT_MS = 5000
  * @param {AbortSignal} [signal]
  */
 export async function countAcls(source, signal) {
-  if (!(source instanceof Kafka)) return (await storedAcls(source)).length
-  const admin = source.admin({ signal, timeout: TIMEOUT_MS })
+  const limits = { signal, timeout: TIMEOUT_MS }
   try {
-    // It asks first, so that the source logs no refusal.
-    const isAllowed = (await authorizedOperations(admin, 'cluster'))?.includes('Describe') ?? true
-    return isAllowed ? (await listAcls(admin)).length : 0
+    return (await (source instanceof Kafka ? visibleAcls(source.admin(limits)) : storedAcls(source, limits))).length
   } catch {
     signal?.throwIfAborted()
     return 0
+  }
+}
+
+/** @param {import('../../kafka/index.js').Admin} admin is disconnected afterwards */
+async function visibleAcls(admin) {
+  try {
+    // It asks first, so that the source logs no refusal.
+    const isAllowed = (await authorizedOperations(admin, 'cluster'))?.includes('Describe') ?? true
+    return isAllowed ? await listAcls(admin) : []
   } finally {
     await admin.disconnect()
   }
