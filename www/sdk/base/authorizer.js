@@ -4,6 +4,8 @@ export const AUTHORIZER = 'authorizer.class.name'
 export const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 /** The name of a client without a login or a certificate. */
 export const ANONYMOUS = 'ANONYMOUS'
+/** The key among the given configs that says why an authorizer could not enforce them. Only Node takes such configs. */
+export const UNENFORCED_RULES = Symbol.for('tabmq.unenforcedRules')
 
 /** @typedef {Record<string, unknown> | undefined} Config by Kafka's names */
 

@@ -1,7 +1,14 @@
 // The basics that every folder uses: errors, option checks, constants and versions. They need neither a browser nor the
 // wasm.
 export { ACLS_MAX, ALL_ACLS, aclFilterOf, aclOf } from './acl-spec.js'
-export { ANONYMOUS, AUTHORIZER, STANDARD_AUTHORIZER, hasAuthorizer, superUsersIn } from './authorizer.js'
+export {
+  ANONYMOUS,
+  AUTHORIZER,
+  STANDARD_AUTHORIZER,
+  UNENFORCED_RULES,
+  hasAuthorizer,
+  superUsersIn,
+} from './authorizer.js'
 export { limitedWarnings } from './limited-warnings.js'
 export { PORT_MAX, addressOf, consecutivePorts, inUrl, placeAt } from './addresses.js'
 export {

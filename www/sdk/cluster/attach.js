@@ -5,14 +5,12 @@ import {
   TabmqListenError,
   TabmqOptionError,
   TabmqStartError,
+  UNENFORCED_RULES,
   coded,
   consecutivePorts,
   hasAuthorizer,
 } from '../base/index.js'
 import { ListenerPorts, dial, relay } from '../net/index.js'
-
-/** Why an authorizer could not enforce the given configs. Only Node takes such configs (node/config/configs.js). */
-const UNENFORCED_RULES = Symbol.for('tabmq.unenforcedRules')
 
 /**
  * Opens a port for each broker. Resolves when all are open.

@@ -2,11 +2,8 @@
 import { isBrokerConfig } from '../../tabmq.js'
 import { brokersAuthorizer, unenforcedIn } from './authorization.js'
 import { FOR_LISTENERS, configNamed, isForImage } from './config-names.js'
-import { AUTHORIZER, withShortList } from '../../base/index.js'
+import { AUTHORIZER, UNENFORCED_RULES, withShortList } from '../../base/index.js'
 import { isIdleConfig } from './idle-configs.js'
-
-/** In `all`, the result of `unenforcedIn`. It is for cluster/attach.js, which also runs in pages. */
-const UNENFORCED_RULES = Symbol.for('tabmq.unenforcedRules')
 
 /**
  * Returns the configs that have an effect on brokers as `forBrokers`, and every config as `all`. One warning names the
