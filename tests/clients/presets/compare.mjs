@@ -92,26 +92,34 @@ const CHECKS = {
   },
 }
 
-/** A new group would read what the earlier presets have left in a topic of the same name. */
-function useOwnTopics({ topics, services }, id) {
-  for (const one of topics) one.topic = `${id}.${one.topic}`
-  for (const place of services.flatMap(({ inputs, outputs }) => [...inputs, ...outputs]))
-    Object.assign(place, { name: `${id}.${place.name}`, alias: place.name })
+/**
+ * Starts tabmq and the real broker. Each preset needs its own, or it would read what another has left in a queue or
+ * topic of the same name.
+ * @param {import('node:test').TestContext} t
+ * @param {keyof typeof REAL} broker
+ */
+async function startBoth(t, broker) {
+  const { env } = await startBroker(t)
+  const real = { ...env, ...(await REAL[broker](t)) }
+  return real.KAFKA_BROKERS ? { [broker]: real, tabmq: env } : null
 }
 
-for (const broker of /** @type {const} */ (['kafka', 'rabbitmq', 'activemq']))
-  test(`the presets' programs run on ${broker}`, async (t) => {
-    const { env } = await startBroker(t)
-    const real = { ...env, ...(await REAL[broker](t)) }
-    if (!real.KAFKA_BROKERS) return t.skip('needs Apache Kafka')
-    for (const { id, scenario } of systemsOf(broker)) {
-      if (broker === 'kafka') useOwnTopics(scenario, id)
+for (const broker of /** @type {const} */ (['kafka', 'rabbitmq', 'activemq'])) {
+  for (const { id, scenario } of systemsOf(broker))
+    test(`the program of the preset ${id} runs on ${broker}`, async (t) => {
+      const both = await startBoth(t, broker)
+      if (!both) return t.skip('needs Apache Kafka')
       const inputs = systemOf(scenario).flatMap((one) => deadLettersOf(broker, one) ?? [])
       if (inputs.length) systemOf(scenario).push(checkService(broker, { name: 'auditor', inputs }))
-      for (const [name, addresses] of Object.entries({ [broker]: real, tabmq: env }))
-        await t.test(`${id} with ${name}`, async (t) =>
+      for (const [name, addresses] of Object.entries(both))
+        await t.test(`with ${name}`, async (t) =>
           CHECKS[id](await runProgram(t, programOf(scenario), addresses), broker),
         )
-    }
-    await t.test(`delays, headers and ids with ${broker}`, (t) => checkDelays(t, broker, real))
+    })
+
+  test(`a program keeps delays, headers and ids on ${broker}`, async (t) => {
+    const both = await startBoth(t, broker)
+    if (!both) return t.skip('needs Apache Kafka')
+    await checkDelays(t, broker, both[broker])
   })
+}
