@@ -46,6 +46,18 @@ test('the option acls is refused without an authorizer, or with a wrong entry', 
   await refuses({ acls: [acl(START), { ...acl(START), host: 1 }] }, /^acls: entry 1: host: must be a text/)
 })
 
+test('an undefined authorizer is refused, and super users that match nobody get a warning', async (t) => {
+  await assert.rejects(start(t, { config: { 'authorizer.class.name': undefined } }), /Invalid value undefined/)
+  const warn = t.mock.method(console, 'warn', () => {})
+  const config = {
+    'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+    'super.users': 'User:a,User:b;c;User:d',
+  }
+  await start(t, { config })
+  const named = warn.mock.calls.flatMap(({ arguments: [text] }) => /"(.*)" in super.users/.exec(text)?.[1] ?? [])
+  assert.deepEqual(named, ['User:a,User:b', 'c'])
+})
+
 test('a start that refuses one of its ACLs stores none', async (t) => {
   const dataDir = scratch(t)
   const refuses = (acls, message) => assert.rejects(start(t, { dataDir, acls }), { name: 'TabmqOptionError', message })

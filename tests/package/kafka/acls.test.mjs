@@ -56,6 +56,11 @@ test('a wrong argument changes no ACL, and names its field', async (t) => {
     [() => admin.createAcls({ acl: [] }), /^acl: must not be empty/],
     [() => admin.createAcls({ acl: [valid, { ...valid, host: undefined }] }), /^host: must be a text/],
     [() => admin.createAcls({ acl: [{ ...valid, operation: AclOperationTypes.ANY }] }), /^operation: .*for filters/],
+    [
+      () => admin.createAcls({ acl: [{ ...valid, operation: /** @type {never} */ ('3') }] }),
+      /number such as AclOperationTypes.READ, not '3'$/,
+    ],
+    [() => admin.createAcls({ acl: [{ ...valid, resourcePatternType: 2 }] }), /ANY and MATCH are only for filters$/],
     [() => admin.createAcls({ acl: [{ ...valid, resourceName: 'é'.repeat(20_000) }] }), /^resourceName: .*32767 bytes/],
     [() => admin.describeAcls({ ...ANY_ACL, resourceType: 0 }), /^resourceType: must be one of AclResourceTypes/],
     [() => admin.deleteAcls({ filters: [Object.assign({ user: 'User:bob' }, ANY_ACL)] }), /^user: is not an option/],

@@ -25,15 +25,15 @@ const RESULT_FIELDS = ['acls', 'errorCode', 'errorMessage']
 const TEXT_BYTES_MAX = 32767
 
 /**
- * For each numeric field, the name of its constants, and its lowest and highest value in an ACL. Kafka has a few more
- * values than kafkajs has names.
- * @type {Partial<Record<keyof AclEntry, [constants: string, min: number, max: number]>>}
+ * For each numeric field, the name of its constants, one of them, and its lowest and highest value in an ACL. Kafka
+ * has a few more values than kafkajs has names.
+ * @type {Partial<Record<keyof AclEntry, [constants: string, example: string, min: number, max: number]>>}
  */
 const NUMBERS = {
-  resourceType: ['AclResourceTypes', 2, 7],
-  resourcePatternType: ['ResourcePatternTypes', 3, 4],
-  operation: ['AclOperationTypes', 2, 15],
-  permissionType: ['AclPermissionTypes', 2, 3],
+  resourceType: ['AclResourceTypes', 'TOPIC', 2, 7],
+  resourcePatternType: ['ResourcePatternTypes', 'LITERAL', 3, 4],
+  operation: ['AclOperationTypes', 'READ', 2, 15],
+  permissionType: ['AclPermissionTypes', 'ALLOW', 2, 3],
 }
 
 /**
@@ -70,9 +70,12 @@ function checked(given, isFilter) {
  */
 function unmet(value, range, isFilter) {
   if (range) {
-    const [constants, min, max] = range
+    const [constants, example, min, max] = range
     if (Number.isInteger(value) && Number(value) >= (isFilter ? ANY : min) && Number(value) <= max) return undefined
-    return `one of ${constants} other than UNKNOWN${isFilter ? '' : ', ANY and MATCH'}, not ${String(value)}`
+    if (typeof value !== 'number')
+      return `a number such as ${constants}.${example}, not ${typeof value === 'string' ? `'${value}'` : String(value)}`
+    const forFilters = constants === 'ResourcePatternTypes' ? 'ANY and MATCH are' : 'ANY is'
+    return `one of ${constants} other than UNKNOWN, not ${value}${isFilter ? '' : `. ${forFilters} only for filters`}`
   }
   if (typeof value !== 'string') return isFilter && value === undefined ? undefined : 'a text'
   const isLong = value.length * 3 > TEXT_BYTES_MAX && new TextEncoder().encode(value).length > TEXT_BYTES_MAX

@@ -283,7 +283,10 @@ test("RabbitMQ's default user replaces guest on a new server, and --user replace
   }
 
   const first = await start('--data-dir', join(folder, 'data'))
-  assert.ok(first.lines.includes('skipped init: the setup commands are applied only in part'), first.printed.out)
+  assert.ok(
+    first.lines.includes('skipped init: tabmq runs no container, but applied some of the setup commands'),
+    first.printed.out,
+  )
   await until('the binding is named', () =>
     /ignored the command rabbitmqadmin declare binding of init: .*missing/.test(first.printed.err),
   )

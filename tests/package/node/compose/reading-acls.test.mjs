@@ -1,8 +1,10 @@
 // What tabmq reads of a file's access rules: the authorizer's configs, the ACLs of its scripts, and clients' names.
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { controlAccess, queueAccess } from '../../../../www/sdk/node/access.js'
 import { unenforcedOf } from '../../../../www/sdk/node/cli/authorizer.js'
+import { planOf } from '../../../../www/sdk/node/config/plan.js'
 import { principalMapping } from '../../../../www/sdk/node/ports/kafka/principal-mapping.js'
 import { schemaRights } from '../../../../www/sdk/node/ports/registry/schema-rights.js'
 import { kafka } from '../../../support/compose/projects.mjs'
@@ -45,7 +47,7 @@ test('the flags of kafka-acls give the ACLs that the tool would add', (t) => {
       `${a} --producer --idempotent --topic t --transactional-id x --resource-pattern-type PREFIXED`,
       '+User:a Write Topic:t…, +User:a Describe Topic:t…, +User:a Create Topic:t…, +User:a Write Id:x…, +User:a Describe Id:x…, +User:a IdempotentWrite Cluster:kafka-cluster',
     ],
-    [`${a} --cluster kafka-cluster --operation Alter Describe`, '+User:a Alter Cluster:kafka-cluster'],
+    [`${a} --cluster kafka-cluster --operation Alter`, '+User:a Alter Cluster:kafka-cluster'],
     [`${a} --cluster --topic t --resource-pattern-type prefixed`, '+User:a All Topic:t…'],
     [`${a} --user-principal User:b --operation CreateTokens`, '+User:a CreateTokens User:User:b'],
     [
@@ -87,6 +89,10 @@ test('a command that is not applied is named with its ACLs', (t) => {
     [`${line} --group ''`, /name is empty/],
     [`${line} --group`, /--group has no value/],
     [`${ADD} --topic t`, /lacks a principal/],
+    [line.replace('--add', ''), /no action, such as --add.*--allow-principal User:a --topic t$/],
+    [line.replace('--add', '—add'), /a dash in place of --/],
+    [line.replaceAll('--', '–'), /a dash in place of --/],
+    [line.replace('--add', '\n--add'), /should end in a backslash.*--allow-principal User:a --topic t$/],
     [
       `${ADD}${Array.from({ length: 320 }, (_, at) => ` --topic ${at} --allow-principal U:${at}`).join('')}`,
       /more than 100000/,
@@ -106,6 +112,57 @@ test('a command that is not applied is named with its ACLs', (t) => {
     acls: '',
     warnings: ['ignored these commands of init: kafka-acls --add'],
   })
+})
+
+test('a line with a slip adds what the tool would add, and gets a warning', (t) => {
+  const line = `${ADD} --allow-principal User:a --topic t`
+  for (const [rest, warning] of /** @type {[string, RegExp][]} */ ([
+    [' hunter2', /a word after --topic belongs to no flag.*adds only these ACLs: --allow-principal User:a --topic t$/],
+    [' —operation Read', /a dash in place of --/],
+    [' \\ \n  --topic u', /with no space after it.*--topic t u$/],
+    ['\n  --operation Read\n  --group g', /should end in a backslash.*more rights.*--operation Read --group g$/],
+  ])) {
+    const { acls, warnings } = withScript(t, line + rest)
+    assert.equal(acls, '+User:a All Topic:t', rest)
+    assert.match(warnings[0], warning)
+    assert.doesNotMatch(warnings.join(), /hunter2/)
+  }
+  for (const script of ['command -v kafka-acls', 'cp /bin/kafka-acls.sh /tmp', 'kafka-acls --list\n--topic t'])
+    assert.deepEqual(withScript(t, script).warnings, [], script)
+})
+
+test('a config for access that has no effect gets a warning', (t) => {
+  const warningsOf = (environment) => withServices(t, { k: k(environment) }).warnings.join()
+  for (const name of ['KAFKA_AUTHORISER_CLASS_NAME', 'kafka_authorizer_class_name', 'KAFKA_AUTHORIZER_CLAS']) {
+    assert.match(warningsOf({ [name]: STANDARD }), new RegExp(`${name} doesn't set .* no ACLs are checked`))
+    assert.doesNotMatch(warningsOf({ [name]: STANDARD, ...ON }), /no ACLs/)
+  }
+  assert.match(warningsOf({ ...ON, KAFKA_SUPER_USERS: 'User:a;b' }), /^"b" in super.users matches no user/)
+  assert.match(warningsOf({ ...ON, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'yes' }), /counts as false$/)
+  assert.equal(
+    warningsOf({ ...ON, KAFKA_SUPER_USERS: 'User:CN=a, O=b;', KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'False' }),
+    '',
+  )
+  assert.equal(warningsOf({ KAFKA_AUTHORIZER_CLASS_NAME: '', KAFKA_SUPER_USERS: 'a' }), '')
+})
+
+test('a command for a user or a virtual host that RabbitMQ lacks gets advice for a script', (t) => {
+  const command = 'rabbitmqctl set_topic_permissions anne amq.topic a a'
+  const mq = { image: 'rabbitmq:4', ports: ['5672'], post_start: [{ command }] }
+  const warnings = []
+  const text = JSON.stringify({ services: { mq } }, null, 1)
+  const plan = planOf(
+    [{ path: join(folderWith(t, {}), 'c.yml'), text }],
+    { env: {}, refusalOf: () => undefined },
+    (one) => warnings.push(one),
+  )
+  plan.queueServices[0].definitions
+    .at(-1)
+    .ignore("topic_permissions[0] 'anne': there is no user 'anne'. Add it to the list users")
+  assert.match(
+    warnings.join(),
+    /of mq: there is no user 'anne'. Check the name, or add it first with rabbitmqctl add_user$/,
+  )
 })
 
 test('a warning says if a command that is not applied may leave clients more rights', (t) => {
@@ -289,6 +346,27 @@ test("ActiveMQ's rules keep its ports closed in spite of --user, unless they ref
     }
     for (const { isOpen, host, users } of isClosed ? decided({ insecure: true }) : [])
       assert.deepEqual([isOpen, host, users], [true, '127.0.0.1', { jo: 'p' }])
+  }
+})
+
+test("an XML file that can't be read keeps the ports closed in spite of --user, if it may have rules", (t) => {
+  const rules = '<broker><plugins><authorizationPlugin/></plugins>'
+  for (const [isOpen, xml] of /** @type {[boolean, string][]} */ ([
+    [false, rules],
+    [false, Buffer.from(`${rules}</broker>`, 'utf16le').toString('latin1')],
+    [false, '<core><security-settings><security-setting match=#>'],
+    [false, '<core><xi:include href="gone.xml"/></core>'],
+    [false, `<broker/>${' '.repeat(1_000_000)}`],
+    // Artemis includes such a file.
+    [false, '<security-settings><security-setting match="a"/></security-settings>'],
+    [true, '<broker><transportConnectors>'],
+  ])) {
+    const jms = { image: 'apache/activemq-classic', ports: ['61616'], volumes: ['./xml:/opt/conf/activemq.xml'] }
+    const plan = withServices(t, { jms }, { xml }, { hasUsers: true })
+    const [own] = plan.queueServices
+    const opens = (flags) =>
+      queueAccess(plan, { host: '127.0.0.1', ...flags }).port(own, own.ports[0], 'openwire').isOpen
+    assert.deepEqual([opens({ users: { a: 'b' } }), opens({ insecure: true })], [isOpen, true], String(xml).trim())
   }
 })
 

@@ -8,7 +8,7 @@ import { withServices } from './tools.mjs'
 
 const CREATE = 'kafka-topics.sh --bootstrap-server k:9092 --create --topic'
 const APPLIED = 'the setup commands are applied without running them'
-const IN_PART = 'the setup commands are applied only in part'
+const IN_PART = 'tabmq runs no container, but applied some of the setup commands'
 const NOT_APPLIED = 'the setup commands are not applied'
 const RULES = { topic_permissions: [{ user: 'ann', vhost: '/', exchange: 'amq.topic', write: '^a', read: '' }] }
 const FILES = {

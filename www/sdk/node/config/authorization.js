@@ -9,7 +9,8 @@ const AUTHORIZERS = [
   'kafka.security.auth.SimpleAclAuthorizer',
 ]
 const DEFAULT_BUILDER = /^org\.apache\.kafka\.common\.security\.\w+\.Default(Kafka)?PrincipalBuilder$/
-const CLASS_LENGTH_MAX = 200
+const NAME_LENGTH_MAX = 200
+const SUPER_USER_WARNINGS_MAX = 5
 
 /**
  * In a list of variables, quotes are part of the value.
@@ -31,6 +32,21 @@ export function brokersAuthorizer(value) {
 }
 
 /**
+ * The entries of `super.users` that are no user's name, each with its warning.
+ * @param {Record<string, unknown>} config
+ */
+export const idleSuperUsers = (config) =>
+  String(config['super.users'] ?? '')
+    .split(';')
+    .map((entry) => entry.trim())
+    .filter((entry) => entry && (!/^User:\S/.test(entry) || /[,\s]User:/.test(entry)))
+    .slice(0, SUPER_USER_WARNINGS_MAX)
+    .map((entry) => ({
+      entry,
+      warning: `${JSON.stringify(entry.slice(0, NAME_LENGTH_MAX))} in super.users matches no user. Write the list as User:ann;User:bob`,
+    }))
+
+/**
  * Why tabmq might decide otherwise than Kafka, as a clause that follows "because". It is for a cluster that has an
  * authorizer. The configs need not name that one, since a data folder may keep it.
  * @param {Record<string, unknown>[]} configs of its brokers, by Kafka's names
@@ -40,8 +56,7 @@ export const unenforcedIn = (configs) => configs.map(unenforcedBy).find(Boolean)
 /** @param {Record<string, unknown>} config */
 function unenforcedBy(config) {
   const authorizer = classIn(config[AUTHORIZER]) || STANDARD_AUTHORIZER
-  if (!AUTHORIZERS.includes(authorizer))
-    return `tabmq can't run the authorizer ${authorizer.slice(0, CLASS_LENGTH_MAX)}`
+  if (!AUTHORIZERS.includes(authorizer)) return `tabmq can't run the authorizer ${authorizer.slice(0, NAME_LENGTH_MAX)}`
 
   // A listener can have its own value of these.
   const valuesOf = (/** @type {string} */ name) =>
@@ -50,7 +65,7 @@ function unenforcedBy(config) {
     .map(classIn)
     .find((name) => name && !DEFAULT_BUILDER.test(name))
   if (builder)
-    return `its ACLs are for the names that ${builder.slice(0, CLASS_LENGTH_MAX)} gives, which tabmq can't run`
+    return `its ACLs are for the names that ${builder.slice(0, NAME_LENGTH_MAX)} gives, which tabmq can't run`
   try {
     for (const rules of valuesOf('ssl.principal.mapping.rules')) principalMapping(rules)
     return undefined

@@ -1,6 +1,6 @@
 // Takes broker configs as people have them in a server.properties or a compose file.
 import { isBrokerConfig } from '../../tabmq.js'
-import { brokersAuthorizer, unenforcedIn } from './authorization.js'
+import { brokersAuthorizer, idleSuperUsers, unenforcedIn } from './authorization.js'
 import { FOR_LISTENERS, configNamed, isForImage } from './config-names.js'
 import { AUTHORIZER, UNENFORCED_RULES, withShortList } from '../../base/index.js'
 import { isIdleConfig } from './idle-configs.js'
@@ -24,7 +24,10 @@ export function sortConfigs(given) {
   const asObject = (/** @type {typeof entries} */ some) =>
     Object.fromEntries(some.map(({ name, value }) => [name, value]))
   const forBrokers = asObject(used.filter(({ idle }) => !idle))
-  if (forBrokers[AUTHORIZER]) forBrokers[AUTHORIZER] = brokersAuthorizer(forBrokers[AUTHORIZER])
+  // JavaScript's undefined is no class. The brokers refuse it, as they do for other configs.
+  if (forBrokers[AUTHORIZER] && forBrokers[AUTHORIZER] !== 'undefined')
+    forBrokers[AUTHORIZER] = brokersAuthorizer(forBrokers[AUTHORIZER])
+  if (forBrokers[AUTHORIZER]) for (const { warning } of idleSuperUsers(forBrokers)) console.warn(`tabmq: ${warning}`)
   const all = asObject(entries)
   return { forBrokers, all: Object.defineProperty(all, UNENFORCED_RULES, { value: unenforcedIn([all]) }) }
 }

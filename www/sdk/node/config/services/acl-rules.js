@@ -11,8 +11,9 @@ import {
 
 /** @typedef {import('../../../index.js').AclEntry} AclEntry */
 /**
- * A command's flags by their full names, each with its values. `problem` is set if some can't be read.
- * @typedef {{ flags: Map<string, string[]>, problem?: string }} AclFlags
+ * A command's flags by their full names, each with its values. `problem` is set if some can't be read,
+ * and `slip` if the command runs, but not as its author meant it. Both follow "because".
+ * @typedef {{ flags: Map<string, string[]>, problem?: string, slip?: string }} AclFlags
  */
 /**
  * Resources of one kind, and the operations on each.

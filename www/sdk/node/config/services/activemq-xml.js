@@ -13,7 +13,9 @@ import { XmlDeclaration, XmlDocumentType, XmlElement, XmlText, parseXml } from '
 
 /** A file without any of these, such as jetty.xml, does not configure the broker. */
 const BROKER_TAGS =
-  /^(broker|core|transportConnectors?|acceptors?|plugins|authenticationUser|security-enabled|shiroPlugin)$|AuthenticationPlugin$/
+  /^(broker|core|transportConnectors?|acceptors?|plugins|authenticationUser|security-(enabled|settings?)|shiroPlugin)$|AuthenticationPlugin$|[aA]uthorization(Plugin|Map|Entry)$/
+/** Access rules, or a way to take them from another file. */
+const SIGN_OF_RULES = /authoriz|security-setting|shiro|[<:]include\b|<!ENTITY/i
 
 /**
  * The paths in the container of the mounted files that match.
@@ -30,11 +32,14 @@ export function mountedPaths({ files }, pattern) {
 
 /**
  * The elements of the broker's XML files in their order, and a clause for each file that can't be parsed.
+ * `unreadRules` is the clause of the first such file that may have access rules.
  * @param {Service} service
  */
 export function xmlOf(service) {
   /** @type {string[]} */
   const failures = []
+  /** @type {string | undefined} */
+  let unreadRules
   const paths = mountedPaths(service, /\.xml$/)
   const elements = paths.flatMap((path) => {
     try {
@@ -44,11 +49,26 @@ export function xmlOf(service) {
     } catch (error) {
       // The parser's message quotes the file, which has passwords.
       const cause = error.name === 'XmlError' ? `line ${error.line} is not well-formed XML` : error.message
-      failures.push(`its mounted ${path} can't be read (${cause})`)
+      const isRuled = mayHaveRules(service, path)
+      failures.push(`its mounted ${path} can't be read (${cause})${isRuled ? ' and may have access rules' : ''}`)
+      if (isRuled) unreadRules ??= failures.at(-1)
       return []
     }
   })
-  return { elements, failures }
+  return { elements, failures, unreadRules }
+}
+
+/**
+ * Searches the bytes, since the file may be neither XML nor UTF-8.
+ * @param {Service} service
+ * @param {string} path
+ */
+function mayHaveRules({ files }, path) {
+  try {
+    return SIGN_OF_RULES.test(files.bytes(path)?.toString('latin1').replaceAll('\0', '') ?? '')
+  } catch {
+    return true
+  }
 }
 
 /**

@@ -62,7 +62,7 @@ const IGNORED_ELEMENTS = ['compositeQueue', 'compositeTopic', 'mirroredQueue', '
  */
 export function activemqService(service, isArtemis, isExposed) {
   const { name, files } = service
-  const { elements: xml, failures } = xmlOf(service)
+  const { elements: xml, failures, unreadRules } = xmlOf(service)
 
   const served = connectorsIn(xml)
   const { ports, skippedPorts, warnings } = portsOf(service, served, UNSUPPORTED, [...served.keys()])
@@ -90,7 +90,7 @@ export function activemqService(service, isArtemis, isExposed) {
     unmet?.push(...missingConfigs.map((cause) => /** @type {const} */ ({ need: 'login', cause })))
 
   const doubts = [...service.doubts, ...failures, ...gaps, ...missing(LOGIN_FILES), ...(doubt ? [doubt] : [])]
-  const unenforced = unenforcedRules(service, xml, Object.keys(users ?? {}))
+  const unenforced = unenforcedRules(service, xml, Object.keys(users ?? {})) ?? unreadRules
   const login = users || unenforced || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined
   return { name, isJms: true, ports, definitions: [], login, doubts, unenforced, users, skippedPorts, warnings }
 }

@@ -22,9 +22,12 @@ const FLAGS = [
   'operation',
   'resource-pattern-type',
 ]
+/** Editors put these in place of two hyphens. */
+const WRONG_DASH = /^(?!-)[\p{Pd}−]/u
+const HAS_WRONG_DASH = 'a flag starts with a dash in place of --'
 
 /**
- * Returns the flags of a call that changes ACLs, and undefined for any other command.
+ * Returns the flags of a call that is meant to change ACLs, and undefined for any other command.
  * @param {string[]} words
  * @returns {AclFlags | undefined}
  */
@@ -36,14 +39,20 @@ export function kafkaAclsFlags(words) {
   /** @type {AclFlags} */
   const call = { flags: new Map() }
   const { flags } = call
+  let previous = ''
   for (let at = Math.max(named, 0) + 1; at < words.length && words[at] !== '--'; at++) {
     const [, given, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(words[at]) ?? []
     if ((given ?? words[at]).includes(UNKNOWN)) call.problem ??= 'only running the script would tell all its flags'
     // The tool ignores a word that belongs to no flag.
-    if (given === undefined) continue
+    if (given === undefined) {
+      call.slip ??= slipOf(words[at], previous)
+      previous = ''
+      continue
+    }
 
     // A flag may be shortened while it is unambiguous.
     const [name, other] = FLAGS.includes(given) ? [given] : FLAGS.filter((flag) => flag.startsWith(given))
+    previous = other ? '' : (name ?? '')
     if (!name || other) {
       call.problem ??= 'it has an unknown or ambiguous flag'
       continue
@@ -57,9 +66,26 @@ export function kafkaAclsFlags(words) {
     else if (!isOptional) call.problem ??= `--${name} has no value`
   }
 
-  const changes = flags.has('add') || flags.has('remove') || (call.problem && !flags.has('list'))
   for (const name of CONNECTION) flags.delete(name)
+  const hasWrongDash = words.slice(named + 1).some((word) => WRONG_DASH.test(word))
+  if (!['add', 'remove', 'list'].some((action) => flags.has(action)) && (flags.size > 0 || hasWrongDash))
+    call.problem ??= hasWrongDash ? HAS_WRONG_DASH : 'it has no action, such as --add'
+
+  const changes = flags.has('add') || flags.has('remove') || (call.problem && !flags.has('list'))
   return changes && !flags.has('help') && !flags.has('version') ? call : undefined
+}
+
+/**
+ * Describes a word that belongs to no flag, unless it is harmless.
+ * @param {string} word
+ * @param {string} flag the one directly before it, or ''
+ */
+function slipOf(word, flag) {
+  if (WRONG_DASH.test(word)) return HAS_WRONG_DASH
+  // Many scripts give --cluster a name, although there is only one.
+  if (word.trim() === '' || flag === 'cluster') return undefined
+  // The word itself may be a password.
+  return `a word${flag && ` after --${flag}`} belongs to no flag`
 }
 
 /**

@@ -1,6 +1,6 @@
 // The authorizer of a file's Kafka services, which are one cluster here.
 import { AUTHORIZER, STANDARD_AUTHORIZER, superUsersIn } from '../../../base/index.js'
-import { brokersAuthorizer, unenforcedIn } from '../authorization.js'
+import { brokersAuthorizer, idleSuperUsers, unenforcedIn } from '../authorization.js'
 import { configNamed } from '../config-names.js'
 
 /** @typedef {import('./kafka.js').Broker} Broker */
@@ -47,9 +47,7 @@ export function authorizerOf(brokers, overridden, warn) {
   ].flatMap((name) => (name ? `${name}=${shared[name]}` : []))
   if (guarded.length > 0 && differing.length > 0)
     warn(`the brokers differ in their access rules, and all get the strictest: ${differing.join(', ')}`)
-  for (const name of guarded.length > 0 ? [SUPER_USERS, ALLOW_EVERYONE] : [])
-    if (valuesOf(name).some((value) => /^['"]/.test(value)))
-      warn(`the quotes in ${name} are part of its value, as in Kafka, so it grants less than it seems to. Remove them`)
+  for (const { config } of guarded) warnOfValues(config, overridden, warn)
 
   const causes = brokers.map(
     (broker) =>
@@ -58,6 +56,9 @@ export function authorizerOf(brokers, overridden, warn) {
       scriptedRule(broker, guarded.length > 0, overridden),
   )
   const unenforced = causes.find(Boolean)
+  if (guarded.length === 0 && !unenforced && !overridden.includes(AUTHORIZER))
+    for (const name of brokers.flatMap(misspeltAuthorizers))
+      warn(`${name} doesn't set ${AUTHORIZER}, and without that config no ACLs are checked. Check its spelling`)
   // Kafka's own authorizer guards the other ports. As a config of the file, it goes when the file is corrected.
   if (unenforced) shared[AUTHORIZER] ||= STANDARD_AUTHORIZER
 
@@ -73,6 +74,35 @@ export function authorizerOf(brokers, overridden, warn) {
     unenforced,
   }
 }
+
+/**
+ * Warns of values that grant less than they seem to.
+ * @param {Broker['config']} config of a broker with an authorizer
+ * @param {string[]} overridden
+ * @param {import('./kafka.js').Warn} warn
+ */
+function warnOfValues(config, overridden, warn) {
+  for (const name of [SUPER_USERS, ALLOW_EVERYONE]) {
+    const value = config[name] ?? ''
+    if (/^['"]/.test(value))
+      warn(`the quotes in ${name} are part of its value, as in Kafka, so it grants less than it seems to. Remove them`)
+    // The cluster itself warns of the values that reach it: those of flags, and the entries that start with User:.
+    else if (overridden.includes(name)) continue
+    else if (name === SUPER_USERS) {
+      for (const { entry, warning } of idleSuperUsers(config)) if (!/^User:./s.test(entry)) warn(warning)
+    } else if (!/^(true|false|)$/i.test(value)) warn(`${name} is neither true nor false, so it counts as false`)
+  }
+}
+
+/**
+ * The configs and variables that seem meant to name the authorizer, by their name or their value.
+ * @param {Broker} broker
+ */
+const misspeltAuthorizers = ({ configs, env }) =>
+  [...configs, ...env]
+    .filter(([name, value]) => value && configNamed(name) !== AUTHORIZER)
+    .filter(([name, value]) => /authori[sz]er.?class/i.test(name) || /^[\w.]+\.\w*Authorizer$/.test(value))
+    .map(([name]) => name)
 
 /**
  * A clause if the broker's commands may give one of the authorizer's configs another value than tabmq has read.

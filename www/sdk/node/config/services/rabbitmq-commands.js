@@ -129,6 +129,15 @@ export function declaredBy(words, defaultUser) {
 }
 
 /**
+ * Rewords the queue server's refusal of the definitions that stand for a command, since a script has no lists.
+ * @param {string} refusal
+ */
+export const refusalOfCommand = (refusal) =>
+  refusal
+    .replace(/^\w+\[\d+\] '[^']*': (?=there is no (user|virtual host) )/, '')
+    .replace(/Add it to the list (user|vhost)s$/, 'Check the name, or add it first with rabbitmqctl add_$1')
+
+/**
  * The files of definitions that a command loads.
  * @param {string[]} words
  */

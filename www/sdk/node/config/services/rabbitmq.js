@@ -4,7 +4,15 @@ import { DEFINITIONS_BYTES_MAX } from '../compose/service.js'
 import { pairIn } from './certificates.js'
 import { rabbitmqVersionIn } from './image-versions.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
-import { ALL, accountsOf, declaredBy, importedBy, mayMentionUser, withoutAccess } from './rabbitmq-commands.js'
+import {
+  ALL,
+  accountsOf,
+  declaredBy,
+  importedBy,
+  mayMentionUser,
+  withoutAccess,
+  refusalOfCommand,
+} from './rabbitmq-commands.js'
 import { extractLimits, isHarmless, rabbitmqGaps, rabbitmqSettings } from './rabbitmq-conf.js'
 import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, restrictsAny, usersIn } from './rabbitmq-definitions.js'
 import { missingTopicPermissions } from './rabbitmq-topic-permissions.js'
@@ -312,7 +320,9 @@ function definitionsOfCommands(service, accounts, defaultUser, { senders, setup,
    */
   function ignore(sender, words, why) {
     setup.mark(words, 'none')
-    warn(`ignored the command ${changeOf(words)} of ${sender.name}: ${why}`)
+    warn(
+      `ignored the command ${changeOf(words)} of ${sender.name}: ${importedBy(words).length > 0 ? why : refusalOfCommand(why)}`,
+    )
   }
 
   /** @type {{ text: string }[]} */

@@ -12,7 +12,8 @@ import { isPassive } from './setup-commands.js'
 
 /** The most commands that get a warning of their own. */
 const WARNINGS_MAX = 20
-const MORE_RIGHTS = 'Clients may have more rights than in Docker'
+const WIDENS = 'Clients may have more rights'
+const MORE_RIGHTS = `${WIDENS} than in Docker`
 const TOOLS = [
   { flagsOf: kafkaAclsFlags, aclsOf: kafkaAcls },
   { flagsOf: rpkAclFlags, aclsOf: rpkAcls },
@@ -32,14 +33,15 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
   /** @type {Set<string>} */
   const skipped = new Set()
   const foreignHosts = new Set(foreign.flatMap(({ hosts }) => hosts))
+  const isForeign = (/** @type {string[]} */ words) =>
+    words.some((word) => word.split(/[=,]/).some((part) => foreignHosts.has(/^(.*):\d+$/.exec(part)?.[1] ?? '')))
   let total = 0
 
   for (const service of services.filter((one) => !foreign.includes(one))) {
     const certain = new Set(service.commands.map(String))
     const calls = [...service.commands, ...service.inCases].flatMap(callsIn)
-    for (const { words, flags, problem, aclsOf } of calls) {
-      if (words.some((word) => word.split(/[=,]/).some((part) => foreignHosts.has(/^(.*):\d+$/.exec(part)?.[1] ?? ''))))
-        continue
+    for (const { words, flags, problem, slip, aclsOf } of calls) {
+      if (isForeign(words)) continue
       try {
         if (flags.has('remove')) throw new Error('it removes ACLs')
         if (!certain.has(String(words))) throw new Error("tabmq can't tell whether the script gets there")
@@ -48,7 +50,8 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
         const added = total > ACLS_MAX ? [] : aclsOf(flags)
         if ((total += added.length) > ACLS_MAX) throw new Error(`the commands add more than ${ACLS_MAX} ACLs`)
         for (const acl of added) acls.set(JSON.stringify(acl), acl)
-        setup.mark(words)
+        setup.mark(words, slip ? 'some' : 'all')
+        if (slip) skipped.add(slipWarning(service, slip, `It adds only these ACLs: ${textOf(flags)}`))
       } catch (error) {
         const effect = flags.has('remove') ? 'may be left over' : 'may be missing'
         // A flag that tabmq can't read may be a denial.
@@ -58,6 +61,11 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
         )
         setup.mark(words, 'none')
       }
+    }
+
+    for (const { words, flags } of [service.commands, service.inCases].flatMap(brokenCommands).flatMap(callsIn)) {
+      const slip = 'a line starts with a flag, so the one before it should end in a backslash, with no space after it'
+      if (!isForeign(words)) skipped.add(slipWarning(service, slip, `These ACLs may be missing: ${textOf(flags)}`))
     }
 
     const unread = unreadScriptsOf(service, calls.length > 0)
@@ -72,11 +80,33 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
   }
 
   // Those come first, because no refusal in the log will point to them.
-  const widens = (/** @type {string} */ sentence) => Number(sentence.includes(MORE_RIGHTS))
+  const widens = (/** @type {string} */ sentence) => Number(sentence.includes(WIDENS))
   const sentences = [...skipped].sort((a, b) => widens(b) - widens(a))
   for (const sentence of sentences.slice(0, WARNINGS_MAX)) warn(sentence)
   if (skipped.size > WARNINGS_MAX) warn(`ignored ${skipped.size - WARNINGS_MAX} more commands that change ACLs`)
   return [...acls.values()]
+}
+
+/**
+ * The warning for a mistake that Docker would follow in the same way.
+ * @param {Service} service
+ * @param {string} slip
+ * @param {string} effect
+ */
+const slipWarning = ({ name }, slip, effect) =>
+  `ignored part of a command of ${name}, as Docker would, because ${slip}. ${WIDENS} than intended, or fewer. ${effect}`
+
+/**
+ * The commands whose later lines run as commands of their own, each joined as it was meant.
+ * @param {string[][]} commands
+ */
+function brokenCommands(commands) {
+  /** @type {string[][][]} */
+  const groups = []
+  for (const words of commands)
+    if (words[0]?.startsWith('--')) groups.at(-1)?.push(words)
+    else groups.push([words])
+  return groups.filter((lines) => lines.length > 1).map((lines) => lines.flat())
 }
 
 /** @param {string[]} words */

@@ -147,7 +147,8 @@ export class SetupCommands {
   summaryOf(service) {
     const extents = new Set(changesOf(service).map((words) => this.#applied.get(words) ?? 'none'))
     if (extents.size === 0) return undefined
-    if (extents.size > 1 || extents.has('some')) return 'the setup commands are applied only in part'
+    if (extents.size > 1 || extents.has('some'))
+      return 'tabmq runs no container, but applied some of the setup commands'
     return extents.has('all')
       ? 'the setup commands are applied without running them'
       : 'the setup commands are not applied'
