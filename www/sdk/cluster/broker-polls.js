@@ -15,6 +15,7 @@ const CHECKS_MAX = 8
 /** Sends one poll to all running brokers, and collects their responses. */
 export class BrokerPolls {
   #running
+  #denials
 
   /**
    * The workers that were left out, and still owe their answer. They get no further questions.
@@ -22,15 +23,21 @@ export class BrokerPolls {
    */
   #overdue = new WeakSet()
 
-  /** @param {() => Map<number, BrokerWorker>} running the workers of the running brokers, by id */
-  constructor(running) {
+  /**
+   * @param {() => Map<number, BrokerWorker>} running the workers of the running brokers, by id
+   * @param {(brokers: BrokerProgress[]) => BrokerProgress['denials']} denials
+   */
+  constructor(running, denials) {
+    this.#denials = denials
     this.#running = running
   }
 
   /** @param {Probe[]} probes */
   async ask(probes) {
     const answers = [...this.#reachable().values()].map((worker) => this.#askOne(worker, probes))
-    return (await Promise.all(answers)).filter((progress) => progress !== null)
+    const brokers = (await Promise.all(answers)).filter((progress) => progress !== null)
+    const denials = this.#denials(brokers)
+    return brokers.map((progress) => ({ ...progress, denials }))
   }
 
   /**

@@ -1,6 +1,6 @@
 // The brokers of a cluster, in the tab that owns it: opens them from the catalog, and carries out the calls on them.
 import { keepsWhatWorkersLeave } from '../tabmq.js'
-import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded, hasAuthorizer } from '../base/index.js'
 import { closingForMany, defaultMemoryBytes, sortConfigs, within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
 import { Kafka, Sends } from '../kafka/index.js'
@@ -17,7 +17,7 @@ import { Faults } from './faults.js'
 import { Logs } from './logs.js'
 import { Losses } from './losses.js'
 import { isReady, startAll, statesOf, untilFenced } from './opening.js'
-import { warnOfRefusedClients } from './refused-clients.js'
+import { RefusedClients } from './refused-clients.js'
 import { checkConfigNames, rereadFiles, settle, unstoredSettingsOf, withNoExpiry } from './settings.js'
 import { checkStartAcls } from './start-acls.js'
 import { checkStartTopics, configureAutoCreated } from './start-topics.js'
@@ -38,7 +38,11 @@ export class Cluster {
    */
   #settings
   #workers
-  polls = new BrokerPolls(() => new Map(this.reach().up.map((id) => [id, this.#workers.running(id)])))
+  #refused = new RefusedClients()
+  polls = new BrokerPolls(
+    () => new Map(this.reach().up.map((id) => [id, this.#workers.running(id)])),
+    (brokers) => (hasAuthorizer(this.#settings?.config) ? this.#refused.denials(brokers) : null),
+  )
   /**
    * Made at the first `empty`.
    * @type {import('../kafka/index.js').Admin | undefined}
@@ -168,7 +172,7 @@ export class Cluster {
       (/** @type {object} */ event) => this.#feed.emit(event),
     )
     warnOfStorage(this.#feed, this.#options, this.#closing.signal)
-    warnOfRefusedClients(this.#feed, this.#closing.signal)
+    this.#refused.watch(this.#feed, this.#closing.signal)
     const later = [...this.#workers.unanswered]
     await this.#until(
       READY_WAIT_MS,
@@ -388,6 +392,8 @@ export class Cluster {
   /** See `Workers`. @param {string} tab @param {boolean} isHeld @param {boolean} [isUnbounded] */
   holdClients(tab, isHeld, isUnbounded) {
     this.#workers.holdClients(tab, isHeld, isUnbounded)
+    // Each kind of reset ends here, as it does for the brokers.
+    if (!isHeld) this.#refused.reset()
   }
 
   /** The most that each broker stores. Null unless the cluster is in memory. */

@@ -289,7 +289,7 @@ export function controlAccess({ isGuarded, authorizer, ...kafka }, queues, flags
   if (restricted.realms.length === 0) return restricted
   const lockout = `the control port serves only /ready and /health, because ${cause}. Use --insecure-ports to open it`
   return isUsable
-    ? { ...restricted, superUsers, advice: `${restricted.advice} The user must be in super.users.` }
+    ? { ...restricted, superUsers, advice: `The user must be in super.users. ${restricted.advice}` }
     : { ...restricted, superUsers, advice: `${lockout[0].toUpperCase()}${lockout.slice(1)}.`, warning: lockout }
 }
 

@@ -1,5 +1,6 @@
 // The check of `drained`: have the consumers finished their work?
 import { JOURNAL_TOPIC } from '../base/index.js'
+import { checkDenied } from './denied.js'
 import { MAY_COME_BACK, cure } from './findings.js'
 import { checkGroupless } from './groupless.js'
 import { checkGroup } from './members.js'
@@ -74,6 +75,7 @@ function checkAllGroups(poll) {
   }
 
   checkNonMembers(poll)
+  checkDenied(poll)
 }
 
 /** @param {Poll} poll */

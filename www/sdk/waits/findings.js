@@ -7,6 +7,8 @@
 export const MAY_COME_BACK = ', and its consumers may come back'
 /** The most items of a list in an error. */
 export const SHOWN_MAX = 10
+/** An error shows this many of the latest denials. */
+const DENIALS_SHOWN = 5
 
 /** The lists to which the checks of one poll add. */
 export class Findings {
@@ -27,6 +29,12 @@ export class Findings {
    * @type {unknown[]}
    */
   counters = []
+
+  /**
+   * They may be why the work is pending.
+   * @type {import('./progress.js').Denial[]}
+   */
+  denials = []
 
   /** True if work is pending in this thread, where it can end without a request to a broker. */
   hasLocalWork = false
@@ -69,7 +77,12 @@ export class Findings {
     const shown = [...reasons].slice(0, SHOWN_MAX)
     if (reasons.size > SHOWN_MAX) shown.push(`and ${reasons.size - SHOWN_MAX} more`)
 
-    const sentences = [shown.join('; ') || 'messages are still being sent', ...this.advice]
+    const sentences = [shown.join('; ') || 'messages are still being sent']
+    const denied = this.denials.slice(-DENIALS_SHOWN).map(({ text }) => text)
+    if (this.denials.length > DENIALS_SHOWN) denied.push(`and ${this.denials.length - DENIALS_SHOWN} more`)
+    if (denied.length > 0) sentences.push(`An ACL may be missing, because the brokers ${denied.join('; ')}`)
+
+    sentences.push(...this.advice)
     if (mayExcept && this.#owners.length > 0)
       sentences.push(
         `If that consumer has stopped on purpose, or is the test's own, ${cure('except', ...this.#owners)}`,

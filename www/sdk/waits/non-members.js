@@ -132,7 +132,7 @@ function fetches(poll, client, partition) {
  * @param {Partition} partition
  * @param {GroupClient} [client] the standalone consumer that fetches them
  */
-function whyUncommitted(poll, group, partition, client) {
+export function whyUncommitted(poll, group, partition, client) {
   const { logs, groups, findings } = poll
   const { log } = partition
   const commit = groups.commitOf(group, partition)

@@ -70,6 +70,21 @@ export interface BrokerProgress {
   unknownTopics: { topic: string; clientId: string; software: string }[]
   /** For each probe, how far the search has come. */
   searchResults: ({ offset: number; isRecord: boolean } | null)[]
+  /** What any broker has denied since the last reset, from its events. Null without an authorizer. */
+  denials: Denial[] | null
+}
+
+/** An event `accessDenied`, with names that are safe to print. */
+export interface Denial {
+  broker: number
+  at: number
+  operation: string
+  resourceType: string
+  resourceName: string
+  /** Empty for the schema registry. */
+  api: string
+  /** As on the console. */
+  text: string
 }
 
 /** A partition's log, as its leader reports it. */

@@ -16,6 +16,7 @@ import { Logs } from './logs.js'
  * @property {Logs} logs
  * @property {Groups} groups
  * @property {BrokerProgress['unknownTopics']} unknownTopics
+ * @property {BrokerProgress['denials']} denials
  * @property {string} brokersUptime changes whenever a broker fails or comes back
  * @property {ServerProgress | undefined} server undefined if the queues are not open, or their server has not answered
  * @property {string | undefined} serverPendingReason why it has not answered
@@ -144,6 +145,7 @@ export class SharedPolls {
       logs,
       groups: new Groups(brokers, logs),
       unknownTopics: brokers.flatMap(({ unknownTopics }) => unknownTopics),
+      denials: brokers[0]?.denials,
       brokersUptime: JSON.stringify([logs.newest?.registrations, brokers.map(({ id }) => id).sort()]),
       server: queues?.status === 200 ? body : undefined,
       serverPendingReason: queues?.status === 200 ? undefined : body?.reason,

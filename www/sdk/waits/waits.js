@@ -118,6 +118,7 @@ export class Waits {
 
       const thread = { host: owner.clientHost(), readers: localReaders(closed), jobWorkers: this.#jobWorkers }
       if (snapshot) check({ ...snapshot, firstOfWait, options, history, thread, findings })
+      findings.denials = snapshot?.denials ?? []
       report(findings)
       const pauseMs = snapshot ? Math.min(Math.max(count - PROMPT_POLLS, 0), PAUSE_MAX_MS) : PAUSE_MAX_MS
       if (!snapshot || findings.pending.length > 0) {

@@ -122,6 +122,7 @@ test("a file's ACLs hold at Kafka's ports, and no other port is a way around the
   assert.deepEqual(await statuses(registry, 'GET /subjects'), [403, 200, 200, 401])
   assert.deepEqual(await statuses(at.control, 'GET /health'), [200, 200, 200, 200])
   assert.deepEqual(await statuses(at.control, 'GET /snapshot'), [401, 403, 200, 401])
+  assert.match((await (await call(at.control, 'ann:p', 'GET /snapshot')).json()).error, /^The user must be in super/)
 
   await admin.admin.createAcls({ acl: [allow('ann', READ, 'salaries')] })
   assert.deepEqual(await ann.topics(), ['orders', 'salaries'])
@@ -326,4 +327,25 @@ test('User:ANONYMOUS as a super user opens the control port only beside a listen
   assert.equal(await GETS_IN.control(anonymous.at.control, ''), true)
   assert.equal(await GETS_IN.control(secured.at.control, 'ann:p'), false)
   assert.match(secured.printed.err, /the control port serves only \/ready and \/health/)
+})
+
+test('a start counts the ACLs that the file has lost, and a wait at the control port names a refusal', async (t) => {
+  const k = kafka({ KAFKA_AUTHORIZER_CLASS_NAME: STANDARD, KAFKA_SUPER_USERS: 'User:admin' }, { ports: ['9092'] })
+  const flags = ['--data-dir', folderWith(t, {}), '--control-port', '0', '--user', 'admin:p', '--user', 'ann:p']
+  const startWith = (...topics) => {
+    const init = scriptOf(...topics.map((topic) => add(`--allow-principal User:ann --operation Read --topic ${topic}`)))
+    return start(t, '--config-file', folderWith(t, { 'compose.yml': { services: { k, init } } }), ...flags)
+  }
+  const first = await startWith('orders', 'salaries')
+  assert.doesNotMatch(first.printed.out, /further ACLs/)
+  await first.stop()
+
+  const { at, printed } = await startWith('orders')
+  assert.match(printed.out, /ACLs from the file: 1\nfurther ACLs in the data folder, which also apply: 1\n/)
+  const address = Object.entries(at).find(([name]) => name.startsWith('Kafka'))?.[1]
+  await assert.rejects(clientAt(t, address, 'ann').send('news'), DENIED)
+  await until('the timeout names the refusal', async () => {
+    const response = await call(at.control, 'admin:p', 'POST /wait-for', { group: 'g', timeout: 100 })
+    return /denied User:ann the operation Describe on Topic 'news'/.test((await response.json()).error)
+  })
 })

@@ -39,7 +39,7 @@ import { configFlagsOf, listenersOf, securityOf, topicsOf, warnOfFewBrokers, war
 import { kafkaHint, printQueueUrls, queueHint, securityHint } from './hints.js'
 import { listenerLines, queueRow, rowAt, serviceLines, tableLines } from './summary.js'
 import { chooseKafkaVersion, chooseRabbitmqVersion } from './versions.js'
-import { unenforcedOf, withSubstituteAuthorizer } from './authorizer.js'
+import { countFurtherAcls, unenforcedOf, withSubstituteAuthorizer } from './authorizer.js'
 import { configNamed } from '../config/config-names.js'
 import { withTimestampLimits } from '../config/services/kafka-configs.js'
 import { openControlPort } from './control/port.js'
@@ -305,6 +305,7 @@ async function runCluster() {
   /** @type {Partial<ReturnType<typeof kafkaLogins> & { backend: Parameters<typeof kafkaLogins>[0] }>} */
   let kafkaAuth = { users: {} }
   const hasAcls = hasAuthorizer(cluster.settings?.config)
+  const furtherAcls = hasAcls && plan && dataDir ? await countFurtherAcls(cluster, plan) : 0
   const addresses =
     kafka &&
     (await listen(cluster, kafka, {
@@ -400,7 +401,7 @@ async function runCluster() {
       acls: control.superUsers && (control.superUsers.length > 0 ? 'super users only' : 'only /ready and /health'),
     })
   if (pageUrl) rows.push(rowAt('page', pageUrl, 'token in its address'))
-  for (const line of plan ? serviceLines(plan, serviceUrls, rows, registry.line) : []) console.log(line)
+  for (const line of plan ? serviceLines(plan, serviceUrls, rows, registry.line, furtherAcls) : []) console.log(line)
   for (const { line } of [kafkaVersion, rabbitmqVersion]) if (line) console.log(line)
   if (volumeFolder)
     console.log(

@@ -83,12 +83,14 @@ export function listenerLines({ listeners = {}, protocols = {} }) {
  * @param {{ name: string, urls: object }[]} queuePorts the URLs that each service has got
  * @param {Row[]} rows
  * @param {string} [registryLine]
+ * @param {number} [furtherAcls] how many the data folder has besides the file's
  */
 export function serviceLines(
   { brokers, topics, acls, queueServices, registry, skipped },
   queuePorts,
   rows,
   registryLine,
+  furtherAcls = 0,
 ) {
   const kafkaLines = brokers.flatMap(({ name, nodeId }, at) => {
     const renumbered = nodeId !== undefined && nodeId !== at + 1 ? ` (node id ${nodeId} in the file)` : ''
@@ -118,6 +120,7 @@ export function serviceLines(
     ...(registryLine ? [registryLine] : []),
     ...(topics.length > 0 ? [`topics from the file: ${listed(topics.map(({ topic }) => topic))}`] : []),
     ...(acls.length > 0 ? [`ACLs from the file: ${acls.length}`] : []),
+    ...(furtherAcls > 0 ? [`further ACLs in the data folder, which also apply: ${furtherAcls}`] : []),
     ...grouped(skipped.map(({ name, why }) => pair(name, why))).map(
       ([why, names]) => `skipped ${names.join(', ')}: ${why}`,
     ),
