@@ -722,6 +722,15 @@ impl Broker {
             self.on_peer_response(now, self.config.node_id, id, result);
         }
 
+        // The host learns of a refusal before the client does, whose test may then end at once.
+        while let Some(reason) = self.connections.pop_refusal() {
+            self.outputs
+                .push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
+        }
+        while let Some(denial) = self.access.pop_denial() {
+            self.outputs.push_back(Output::Event(denial));
+        }
+
         while let Some(output) = self.connections.pop_output() {
             self.outputs.push_back(match output {
                 ConnOutput::Send(to, bytes) => {
@@ -731,12 +740,7 @@ impl Broker {
                 ConnOutput::Close(conn) => Output::Close(conn),
             });
         }
-        while let Some(reason) = self.connections.pop_refusal() {
-            self.outputs
-                .push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
-        }
 
-        self.access.report_denials(&mut self.fx);
         while let Some(event) = self.fx.events.pop_front() {
             if !self.is_frequent_in_test_profile(&event) {
                 self.wake(now);

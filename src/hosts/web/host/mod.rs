@@ -367,9 +367,6 @@ fn by_broker<T: FromJs>(list: &JsValue) -> Result<Vec<(BrokerId, T)>, JsValue> {
 /// True for the events that go to the page at the end of their turn.
 fn is_urgent(event: &ClusterEvent) -> bool {
     match event {
-        // A test whose client was cut off may close the cluster at once, and the warning would be
-        // lost.
-        ClusterEvent::ConnectionRefused { .. } => true,
         // The start of a cluster or a broker waits for these.
         ClusterEvent::ControllerActive { .. } | ClusterEvent::BrokerState { state: "running" } => {
             true
@@ -456,6 +453,16 @@ impl Inner {
                     self.io.push(io, op);
                 }
                 Output::Event(ClusterEvent::ReadyToStop) => self.stopping.set(true),
+                // A test whose client was refused may close the cluster as soon as the response is
+                // sent, and the warning would be lost.
+                Output::Event(
+                    event @ (ClusterEvent::ConnectionRefused { .. }
+                    | ClusterEvent::AccessDenied { .. }),
+                ) => {
+                    self.is_active.set(true);
+                    self.page.push_event(now, event);
+                    self.page.flush_events();
+                }
                 Output::Event(event) => {
                     self.is_active.set(true);
                     self.producer_hosts

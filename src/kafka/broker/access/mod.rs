@@ -13,10 +13,11 @@ mod responses;
 mod rights;
 
 use tabmq_base::config::BrokerConfig;
+use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_controller::MetadataImage;
-use tabmq_effects::{Effects, Reply, ReplyToken};
+use tabmq_effects::{Reply, ReplyToken};
 use tabmq_protocol::acl::{Operation, ResourceType};
 use tabmq_protocol::{ApiKey, ErrorCode, Request};
 
@@ -104,11 +105,9 @@ impl Access {
         items::put_back(reply, &failures);
     }
 
-    /// Emits the events of new refusals.
-    pub(super) fn report_denials(&mut self, fx: &mut Effects) {
-        while let Some(event) = self.policy.denials.get_mut().pop() {
-            fx.event(event);
-        }
+    /// The event of the next refusal to report.
+    pub(super) fn pop_denial(&mut self) -> Option<ClusterEvent> {
+        self.policy.denials.get_mut().pop()
     }
 
     /// Lets each refusal be reported again.
