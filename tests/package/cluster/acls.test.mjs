@@ -135,11 +135,15 @@ test("a restore that fails between its reset and its first write takes the snaps
   const cluster = await start(t, { acls: [acl(START)] })
   const prototype = Object.getPrototypeOf(adminOf(cluster))
   const { listTopics } = prototype
-  t.mock.method(prototype, 'listTopics', async function () {
-    const { resources } = await this.describeAcls(acl(LATER))
-    if (resources.length > 0) throw new Error('no answer')
-    return listTopics.call(this)
-  })
+  t.mock.method(
+    prototype,
+    'listTopics',
+    /** @this {import('../../../www/sdk/index.js').Admin} */ async function () {
+      const { resources } = await this.describeAcls(acl(LATER))
+      if (resources.length > 0) throw new Error('no answer')
+      return listTopics.call(this)
+    },
+  )
   await assert.rejects(cluster.restore(file, { reset: true }), { why: 'afterReset', detail: 'no answer' })
   assert.deepEqual(await aclsOf(cluster), [START])
 })
@@ -229,12 +233,14 @@ test('brokers that do not list their ACLs stop no migration, and do not delay th
   assert.equal(failing.mock.callCount(), 1)
 
   const aborting = new AbortController()
-  failing.mock.mockImplementation(async function (filter) {
-    await from.pause(1)
-    const described = describeAcls.call(this, filter)
-    aborting.abort()
-    return described
-  })
+  failing.mock.mockImplementation(
+    /** @this {object} */ async function (filter) {
+      await from.pause(1)
+      const described = describeAcls.call(this, filter)
+      aborting.abort()
+      return described
+    },
+  )
   await assert.rejects(from.snapshot({ signal: aborting.signal }), { name: 'AbortError' })
   await from.resume(1)
 })

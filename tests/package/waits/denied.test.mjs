@@ -84,7 +84,7 @@ test('a refused reader without a group is a blind spot, and is logged again afte
   const read = async () => {
     await send()
     const records = kafka.consumer({ topic: 'orders', from: 'earliest' })
-    await assert.rejects(Array.fromAsync(records), { type: 'TOPIC_AUTHORIZATION_FAILED' })
+    await assert.rejects(records[Symbol.asyncIterator]().next(), { type: 'TOPIC_AUTHORIZATION_FAILED' })
   }
 
   await read()

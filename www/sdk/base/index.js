@@ -9,7 +9,7 @@ export {
   hasAuthorizer,
   superUsersIn,
 } from './authorizer.js'
-export { limitedWarnings } from './limited-warnings.js'
+export { limitedWarnings, printable } from './limited-warnings.js'
 export { PORT_MAX, addressOf, consecutivePorts, inUrl, placeAt } from './addresses.js'
 export {
   DEFAULT_KAFKA_SERIES,

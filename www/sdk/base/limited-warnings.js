@@ -4,6 +4,12 @@ const WARNINGS_MAX = 1000
 const LENGTH_MAX = 1000
 
 /**
+ * Replaces the characters that could send escape sequences to the terminal, begin a new line, or reorder this one.
+ * @param {string} text
+ */
+export const printable = (text) => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\ufffd')
+
+/**
  * Returns a function that prints each sentence once, or one sentence for each `key`.
  * @param {string} subject what the warnings are about, in the plural
  */
@@ -18,7 +24,6 @@ export function limitedWarnings(subject) {
       return console.warn(`tabmq: after ${WARNINGS_MAX} warnings about ${subject}, further ones are not printed.`)
 
     const short = sentence.length > LENGTH_MAX ? `${sentence.slice(0, LENGTH_MAX)}…` : sentence
-    // These characters could send escape sequences to the terminal, begin a new line, or reorder this one.
-    console.warn(`tabmq: ${short.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\ufffd')}.`)
+    console.warn(`tabmq: ${printable(short)}.`)
   }
 }

@@ -1,6 +1,6 @@
 // Tells the console and the waits why a broker has refused a client. As in Kafka, the client itself only sees its
 // socket close, or an error that names neither its principal nor the operation.
-import { limitedWarnings } from '../base/index.js'
+import { limitedWarnings, printable } from '../base/index.js'
 
 /** @import { BrokerProgress, Denial } from '../waits/progress.js' */
 
@@ -63,6 +63,3 @@ export class RefusedClients {
       .filter(({ broker, at }) => !brokers.some(({ id, resetAt }) => id === broker && at < resetAt))
   }
 }
-
-/** @param {string} name which a client has chosen */
-const printable = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\ufffd')

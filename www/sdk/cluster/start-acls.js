@@ -14,7 +14,7 @@ const REFUSALS = ['INVALID_REQUEST', 'POLICY_VIOLATION']
  */
 export function startAcls(given) {
   if (!Array.isArray(given) || !list.check(given))
-    throw new TabmqOptionError('acls', 'must be a list, as for admin.createAcls')
+    throw new TabmqOptionError('acls', `must be ${list.want}, as for admin.createAcls`)
   if (given.length > ACLS_MAX) throw new TabmqOptionError('acls', `must have at most ${ACLS_MAX} entries`)
   return given.map((acl, index) => {
     try {

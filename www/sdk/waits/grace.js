@@ -6,8 +6,6 @@ import { mayLinger } from '../kafka/index.js'
 
 /** In ms, by the brokers' clock, because a test may fake its own. */
 const GRACE_MS = 10
-/** With an authorizer. A broker sends the event of a denial up to 16 ms after its response. */
-const DENIALS_GRACE_MS = 30
 /**
  * The cluster is quiet if it has run no turn during this many polls. One is not enough, because a worker may answer a
  * poll before it has read an earlier message.
@@ -20,14 +18,12 @@ const QUIET_POLLS = 3
  */
 export function gracePause(polls) {
   const last = polls[polls.length - 1]
-  const graceMs = last.denials ? DENIALS_GRACE_MS : GRACE_MS
   const leftMsAt = (/** @type {Snapshot} */ poll) => {
     const from = polls[0].logs.newest?.date
     const to = poll.logs.newest?.date
-    return from && to ? Math.max(graceMs - Math.abs(to - from), 0) : 0
+    return from && to ? Math.max(GRACE_MS - Math.abs(to - from), 0) : 0
   }
   if (leftMsAt(polls[polls.length - 2]) === 0) return undefined
-  if (last.denials) return leftMsAt(last)
 
   // Even in a quiet cluster, records may linger in a producer, as they do by default in Java and librdkafka.
   const readers = last.logs.partitions().flatMap(({ log }) => log.readers)

@@ -106,7 +106,7 @@ export default {
       const own = await addUser(tools, user, ['amq.topic', write, ''])
       await publishEach(own, 'amq.topic', keys)
       await ch.drain('q')
-      await api('DELETE', `users/${encodeURIComponent(user)}`)
+      await api('DELETE', `users/${encodeURIComponent(String(user))}`)
     }
   },
 

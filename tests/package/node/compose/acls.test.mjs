@@ -44,7 +44,7 @@ const statusOf = async (...request) => {
  * @param {string} [username]
  */
 function clientAt(t, addresses, username, options = {}) {
-  const sasl = username && { mechanism: 'plain', username, password: 'p' }
+  const sasl = username && { mechanism: /** @type {const} */ ('plain'), username, password: 'p' }
   const app = kafkajs([addresses.split(',')[0]], { sasl, ...options })
   const admin = app.admin()
   const producer = app.producer({ allowAutoTopicCreation: false })
@@ -202,7 +202,7 @@ test("a client's certificate gives its principal", async (t) => {
   const jose = signed('/C=US/O=Acme, Inc./CN=José/emailAddress=a@b.c')
 
   const { at, printed } = await start(t, '--config-file', cwd)
-  const topicsAt = (listener, { key, cert }) =>
+  const topicsAt = (listener, { key = undefined, cert = undefined }) =>
     clientAt(t, at[`Kafka ${listener}`], undefined, { ssl: { ca: server.cert, key, cert }, retry: { retries: 0 } })
       .topics()
       .catch(() => 'closed')
@@ -220,7 +220,7 @@ test("a client's certificate gives its principal", async (t) => {
 test('another authorizer keeps the ports closed, until --insecure-ports opens them', async (t) => {
   const cluster = await open(t, { brokers: 1, config: { KAFKA_AUTHORIZER_CLASS_NAME: 'com.Opa' } })
   await sendTo(cluster.kafka().producer(), 'orders', 'in this process')
-  for (const options of [{}, { users: { a: 'p' }, listeners: [{ protocol: 'SASL_PLAINTEXT' }] }])
+  for (const options of [{}, { users: { a: 'p' }, listeners: [{ protocol: /** @type {const} */ ('SASL_PLAINTEXT') }] }])
     await assert.rejects(cluster.listen(options), /stays closed, because tabmq can't run the authorizer com.Opa/)
 
   const flags = ['--config', 'authorizer.class.name=com.Opa', '--user', 'a:p', '--host', '0.0.0.0']

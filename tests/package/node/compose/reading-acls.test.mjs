@@ -27,7 +27,7 @@ const textOf = (acl) =>
   ].join(' ')
 
 /** @param {import('node:test').TestContext} t */
-function withScript(t, script, broker = k(ON)) {
+function withScript(t, script, broker = /** @type {object} */ (k(ON))) {
   const init = { image: 'apache/kafka', volumes: ['./init.sh:/init.sh'], command: 'sh /init.sh' }
   const { acls, warnings } = withServices(t, { k: broker, init }, { 'init.sh': script })
   return { acls: acls.map(textOf).join(', '), warnings }
@@ -168,8 +168,8 @@ test('a command for a user or a virtual host that RabbitMQ lacks gets advice for
 test('a warning says if a command that is not applied may leave clients more rights', (t) => {
   const guarded = (flags) => `if curl -s vault; then ${ADD} ${flags}; fi\n`
   const allows = Array.from({ length: 21 }, (_, at) => guarded(`--allow-principal User:a --topic t${at}`)).join('')
-  const widening = (...given) =>
-    withScript(t, ...given).warnings.filter((one) => /more rights than in Docker/.test(one))
+  const widening = (script, broker = undefined) =>
+    withScript(t, script, broker).warnings.filter((one) => /more rights than in Docker/.test(one))
   assert.deepEqual(widening(allows), [])
   assert.match(widening(allows + guarded('--deny-principal User:b --topic t')).join(), /--deny-principal User:b/)
   assert.equal(widening(allows, k({ ...ON, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' })).length, 20)

@@ -154,7 +154,8 @@ const opensAfter = (t, script, mq = {}) =>
   [undefined, { admin: 'p' }].map((users) => {
     const plan = withScript(t, script, mq, { hasUsers: Boolean(users) })
     const [service] = plan.queueServices
-    return queueAccess(plan, { host: '127.0.0.1', users }).port(service, service.ports[0], 'amqp').isOpen
+    return queueAccess({ ...plan, topics: [] }, { host: '127.0.0.1', users }).port(service, service.ports[0], 'amqp')
+      .isOpen
   })
 
 test('a topic permission is applied, and one that may be missing closes the ports', (t) => {

@@ -1,7 +1,5 @@
 // The authorizer of one start of `npx tabmq`. It may come from a file, from a flag or from the data folder.
 import { AUTHORIZER, STANDARD_AUTHORIZER } from '../../base/index.js'
-import { aclsWithout } from '../../files/index.js'
-import { listAcls } from '../../kafka/index.js'
 import { brokersAuthorizer, unenforcedIn } from '../config/authorization.js'
 import { configNamed } from '../config/config-names.js'
 import { byName } from '../config/services/kafka-configs.js'
@@ -44,14 +42,4 @@ function keptAuthorizer(plan, dataDir) {
 export function withSubstituteAuthorizer(configs, insecure) {
   const others = configs.filter(([name]) => configNamed(name) !== AUTHORIZER)
   return { ...Object.fromEntries(others), [AUTHORIZER]: insecure ? null : STANDARD_AUTHORIZER }
-}
-
-/**
- * Counts the ACLs that a cluster has besides those of the file. A start deletes none from a data folder.
- * @param {Pick<import('../../index.js').Cluster, 'kafka'>} cluster
- * @param {Plan} plan
- */
-export async function countFurtherAcls(cluster, plan) {
-  const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
-  return aclsWithout(await listAcls(admin).finally(() => admin.disconnect()), plan.acls).length
 }

@@ -20,7 +20,9 @@ export default {
         ['/exchanges/amq.topic/ann', { annotations: { 'x-cc': ['ann.2', key] } }],
       ]) {
         const link = await peer.sender(address)
-        const outcome = link.refusal ? `not attached: ${link.refusal}` : await link.send({ ...message, data: key })
+        const outcome = link.refusal
+          ? `not attached: ${link.refusal}`
+          : await link.send({ ...Object(message), data: key })
         log(`to ${address} ${JSON.stringify(message)}: ${outcome}`)
       }
       log(`from /topic/${key}: ${(await peer.receiver(`/topic/${key}`)).refusal ?? 'attached'}`)
