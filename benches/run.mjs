@@ -51,7 +51,7 @@ const BENCHMARKS = {
   photos: { what: 'jobs with photos and a video, beside a queue on plain IndexedDB', seconds: 50 },
   traffic: { what: 'the cost of recording and showing traffic', seconds: 30 },
   client: { what: "tabmq's client: batches in flight, and calls about a missing topic", seconds: 15 },
-  acls: { what: 'produce and fetch with 1,000 ACLs, beside a cluster without an authorizer', seconds: 70 },
+  acls: { what: 'produce and fetch with 1,000 ACLs, beside a cluster without an authorizer', seconds: 140 },
   files: { what: 'sending a CSV file, searching and saving records in the page', seconds: 40 },
   transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },
   failover: { what: 'from a killed leader to the next ack', seconds: 40 },

@@ -12,7 +12,7 @@ import { inTurns } from '../harness/turns.mjs'
 import { repeat } from './repeat.mjs'
 import { RULES, USER } from './rules.mjs'
 
-const ROUNDS = 9
+const ROUNDS = 15
 const LOGIN = { user: USER, password: 'secret' }
 const ROOT = { user: 'root', password: 'root-secret' }
 const AUTHORIZER = {

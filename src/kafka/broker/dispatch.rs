@@ -314,8 +314,8 @@ impl Broker {
                     .topic_named(&TopicName::from(fetch_topic.topic.as_str()))
                     .map(|(_, topic)| topic),
             };
-            let Some(topic) =
-                found.filter(|it| rights.lists(ResourceType::Topic, it.name.as_str()))
+            let Some(topic) = found
+                .filter(|it| rights.allows(Operation::Read, ResourceType::Topic, it.name.as_str()))
             else {
                 continue;
             };

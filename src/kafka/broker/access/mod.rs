@@ -7,6 +7,7 @@
 //! handlers ask `Rights` themselves.
 
 mod denials;
+mod grants;
 mod policy;
 mod requests;
 mod responses;
@@ -72,8 +73,11 @@ impl Access {
             && connections.is_external(conn)
         {
             let address = connections.host(conn).trim_start_matches('/');
+            let identity = identity(&connections.user(conn), address);
             let caller = Caller {
-                identity: identity(&connections.user(conn), address),
+                needs_acls: self.policy.needs_acls(&identity),
+                holder: self.policy.grants.get_mut().holder(&identity),
+                identity,
                 connection,
                 api,
             };
@@ -147,13 +151,17 @@ impl Broker {
         }
 
         let action = (operation, resource_type, name);
-        let is_allowed = policy.check(self.image.acls(), &who, action, "");
-        self.settle(now);
+        let is_allowed = policy.allows(self.image.acls(), &who, action);
+        if !is_allowed {
+            policy.report(&who, action, "");
+            self.settle(now);
+        }
         Some(is_allowed)
     }
 
     pub(super) fn rights_changed(&mut self) {
         self.access.policy.generation += 1;
+        self.access.policy.grants.get_mut().forget();
         self.access.forget_denials();
         self.coordinators.groups.rights_changed();
     }
@@ -161,10 +169,10 @@ impl Broker {
     /// True if a request can't be checked yet, because the image may lack changes of the ACLs.
     pub(super) fn lacks_acls_for(&self, token: ReplyToken) -> bool {
         self.access.served.get(&token).is_some_and(|request| {
-            let Caller { identity, api, .. } = &request.caller;
-            !self.has_current_metadata()
-                && !api.needs().each.is_empty()
-                && self.access.policy.needs_acls(identity)
+            let Caller {
+                needs_acls, api, ..
+            } = request.caller;
+            needs_acls && !self.has_current_metadata() && !api.needs().each.is_empty()
         })
     }
 

@@ -8,6 +8,7 @@ use tabmq_controller::{Acls, Identity};
 use tabmq_protocol::acl::ResourceType;
 
 use super::denials::{Action, Denials};
+use super::grants::Grants;
 
 /// Has the plan of a running restore. After a crash, the host deletes the topics that it names.
 const RESTORE_TOPIC: &str = "__tabmq_restore";
@@ -23,8 +24,9 @@ pub(super) struct Policy {
     pub hidden_streams: Option<SortedSet<String>>,
     /// Grows whenever a decision may have changed.
     pub generation: u64,
-    /// A refusal is reported while the broker's other state is borrowed.
+    /// These two change while the broker's other state is borrowed.
     pub denials: RefCell<Denials>,
+    pub grants: RefCell<Grants>,
 }
 
 pub(super) fn identity(user: &str, address: &str) -> Identity {
@@ -47,6 +49,7 @@ impl Policy {
             hidden_streams: None,
             generation: 0,
             denials: RefCell::default(),
+            grants: RefCell::default(),
         }
     }
 
@@ -74,13 +77,10 @@ impl Policy {
                 .unwrap_or(self.allows_by_default)
     }
 
-    /// Like `allows`, and reports a refusal that an ACL could lift.
-    pub(super) fn check(&self, acls: &Acls, who: &Identity, action: Action<'_>, api: &str) -> bool {
-        let is_allowed = self.allows(acls, who, action);
-        if !is_allowed && !matches!(action, (_, ResourceType::Topic, name) if self.hides(who, name))
-        {
+    /// Reports a refusal, unless no ACL could lift it.
+    pub(super) fn report(&self, who: &Identity, action: Action<'_>, api: &str) {
+        if !matches!(action, (_, ResourceType::Topic, name) if self.hides(who, name)) {
             self.denials.borrow_mut().report(who, action, api);
         }
-        is_allowed
     }
 }

@@ -5,12 +5,16 @@ use tabmq_controller::{Identity, MetadataImage};
 use tabmq_protocol::acl::{CLUSTER_NAME, Operation, ResourceType};
 use tabmq_protocol::{ApiKey, ErrorCode};
 
+use super::grants::Holder;
 use super::policy::Policy;
 
 /// The sender of a request that is checked.
 #[derive(Clone)]
 pub(super) struct Caller {
     pub identity: Identity,
+    /// See `Policy::needs_acls`.
+    pub needs_acls: bool,
+    pub holder: Option<Holder>,
     /// The number of its connection.
     pub connection: u64,
     pub api: ApiKey,
@@ -44,8 +48,7 @@ impl<'a> Rights<'a> {
     }
 
     fn needs_acls(&self) -> bool {
-        self.caller
-            .is_some_and(|caller| self.policy.needs_acls(&caller.identity))
+        self.caller.is_some_and(|caller| caller.needs_acls)
     }
 
     /// Differs between two requests whose rights may differ. `None` for a trusted sender.
@@ -59,11 +62,23 @@ impl<'a> Rights<'a> {
         resource_type: ResourceType,
         name: &str,
     ) -> bool {
-        self.caller.is_none_or(|caller| {
-            let action = (operation, resource_type, name);
-            self.policy
-                .allows(self.image.acls(), &caller.identity, action)
-        })
+        let Some(Caller {
+            identity, holder, ..
+        }) = self.caller
+        else {
+            return true;
+        };
+        let action = (operation, resource_type, name);
+        let mut grants = self.policy.grants.borrow_mut();
+        if holder.is_some_and(|holder| grants.has(holder, action)) {
+            return true;
+        }
+
+        let is_allowed = self.policy.allows(self.image.acls(), identity, action);
+        if let Some(holder) = holder.filter(|_| is_allowed) {
+            grants.add(holder, action);
+        }
+        is_allowed
     }
 
     pub(super) fn allows_on_cluster(&self, operation: Operation) -> bool {
@@ -76,15 +91,12 @@ impl<'a> Rights<'a> {
         resource_type: ResourceType,
         name: &str,
     ) -> bool {
-        self.caller.is_none_or(|caller| {
-            let action = (operation, resource_type, name);
-            self.policy.check(
-                self.image.acls(),
-                &caller.identity,
-                action,
-                caller.api.name(),
-            )
-        })
+        let is_allowed = self.allows(operation, resource_type, name);
+        if !is_allowed && let Some(Caller { identity, api, .. }) = self.caller {
+            self.policy
+                .report(identity, (operation, resource_type, name), api.name());
+        }
+        is_allowed
     }
 
     pub(super) fn check_cluster(&self, operation: Operation) -> bool {
