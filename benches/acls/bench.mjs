@@ -12,7 +12,8 @@ import { inTurns } from '../harness/turns.mjs'
 import { repeat } from './repeat.mjs'
 import { RULES, USER } from './rules.mjs'
 
-const ROUNDS = 15
+/** Many short rounds, so that both clusters meet the same noise. */
+const ROUNDS = 75
 const LOGIN = { user: USER, password: 'secret' }
 const ROOT = { user: 'root', password: 'root-secret' }
 const AUTHORIZER = {
@@ -25,9 +26,9 @@ const TOPICS = Array.from({ length: 20 }, (_, at) => `shop.orders.${at}`)
 /** @typedef {{ topics: number, records: number, bytes: number, requests: number }} Load */
 /** @type {Record<string, Load>} */
 const LOADS = {
-  'one record of 100 B': { topics: 1, records: 1, bytes: 100, requests: 10_000 },
-  'one record of 100 B in each of 20 topics': { topics: 20, records: 1, bytes: 100, requests: 2000 },
-  '100 records of 1 KiB': { topics: 1, records: 100, bytes: 1024, requests: 1000 },
+  'one record of 100 B': { topics: 1, records: 1, bytes: 100, requests: 2000 },
+  'one record of 100 B in each of 20 topics': { topics: 20, records: 1, bytes: 100, requests: 400 },
+  '100 records of 1 KiB': { topics: 1, records: 100, bytes: 1024, requests: 200 },
 }
 
 export async function measure() {

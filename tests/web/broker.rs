@@ -54,7 +54,7 @@ struct Client {
 impl Client {
     fn connect(host: &BrokerHost) -> Client {
         let channel = MessageChannel::new().unwrap();
-        host.connect_client(channel.port2(), "page".to_owned(), None, None, None);
+        host.connect_client(channel.port2(), "page".to_owned(), None, None, None, None);
         let waiting: Rc<RefCell<Option<oneshot::Sender<Bytes>>>> = Rc::default();
         let waiter = Rc::clone(&waiting);
         let mut reader = FrameReader::new(1 << 24);

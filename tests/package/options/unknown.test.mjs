@@ -65,7 +65,11 @@ test('every call that changes data refuses an unknown option at any depth', asyn
   const specs = [{ topic: 'new', configEntries, replicaAssignment: [{ partition: 0, replicas: [1] }] }]
   const voter = { voterId: 1, voterDirectoryId: 'AAAAAAAAAAAAAAAAAAAAAQ' }
   const sends = { send: [{ topic, messages }], sendBatch: [{ topicMessages: [{ topic, messages }] }] }
+  const resource = { resourceType: 2, resourceName: topic, resourcePatternType: 3 }
+  const acl = { ...resource, principal: 'User:ann', host: '*', operation: 3, permissionType: 3 }
   const ofAdmin = {
+    createAcls: [{ acl: [acl] }],
+    deleteAcls: [{ filters: [acl] }],
     createTopics: [{ topics: specs }],
     ensureTopics: [{ topics: specs }],
     deleteTopics: [{ topics: [topic] }],
