@@ -66,7 +66,7 @@ export async function callEverything(t, state) {
   cluster.on('event', walk)
   const kafka = await call(cluster, 'kafka', { retry: { retries: 3 } })
   const tools = { t, call, open, walk, state, cluster, kafka }
-  for (const part of [clients, administration, queues, otherClusters, brokers]) await part(tools)
+  for (const part of [clients, administration, acls, queues, otherClusters, brokers]) await part(tools)
   return { cluster, calls, wrapped: [...wrapped], notCalled: declaredCalls().filter((name) => !called.has(name)) }
 }
 
@@ -249,4 +249,15 @@ async function brokers({ call, cluster }) {
   await call(cluster, 'setLink', 1, 2, { delayMs: 0 })
   for (const name of ['addVoter', 'removeVoter', 'stop', 'start', 'decommission']) await call(cluster, name, 2, {})
   await call(cluster, 'kill', 1, { silent: true })
+}
+
+async function acls({ call, open }) {
+  const config = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+  const cluster = await open(tabmq, 'createCluster', { brokers: 1, config })
+  const admin = await open(cluster.kafka(), 'admin', {})
+  const resource = { resourceType: 2, resourceName: topic, resourcePatternType: 3 }
+  const acl = { ...resource, principal: 'User:ann', host: '*', operation: 3, permissionType: 3 }
+  await call(admin, 'createAcls', { acl: [acl] })
+  assert.equal((await call(admin, 'describeAcls', acl)).resources.length, 1)
+  assert.equal((await call(admin, 'deleteAcls', { filters: [acl] })).filterResponses[0].matchingAcls.length, 1)
 }
