@@ -260,4 +260,5 @@ async function acls({ call, open }) {
   await call(admin, 'createAcls', { acl: [acl] })
   assert.equal((await call(admin, 'describeAcls', acl)).resources.length, 1)
   assert.equal((await call(admin, 'deleteAcls', { filters: [acl] })).filterResponses[0].matchingAcls.length, 1)
+  await cluster.close()
 }
