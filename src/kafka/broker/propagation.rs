@@ -28,7 +28,7 @@ pub(super) struct Propagation {
     /// The offset in each broker's last heartbeat.
     pub replayed: SortedMap<BrokerId, Offset>,
     /// The end of the last change that the brokers report.
-    last_change: Offset,
+    pub last_change: Offset,
     /// The replies that wait, oldest first.
     held: Vec<HeldReply>,
 }

@@ -133,6 +133,12 @@ impl Broker {
                     self.rights_changed();
                 }
 
+                if changes_access(&decoded) {
+                    // As the next controller, this broker may get the same request again.
+                    let last_change = &mut self.control.propagation.last_change;
+                    *last_change = self.replayed.max(*last_change);
+                }
+
                 let must_report = changes_access(&decoded)
                     || (is_propagated_record(&decoded)
                         && self.caught_up

@@ -5,13 +5,10 @@ use std::cell::RefCell;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::sorted::SortedSet;
 use tabmq_controller::{Acls, Identity};
-use tabmq_protocol::acl::ResourceType;
+use tabmq_protocol::acl::{Operation, ResourceType};
 
 use super::denials::{Action, Denials};
 use super::grants::Grants;
-
-/// Has the plan of a running restore. After a crash, the host deletes the topics that it names.
-const RESTORE_TOPIC: &str = "__tabmq_restore";
 
 /// The rules that a broker applies beside the ACLs.
 #[derive(Clone)]
@@ -58,17 +55,23 @@ impl Policy {
         self.has_authorizer && !self.super_users.contains(&who.principal)
     }
 
-    /// True if no ACL can give `who` a right on this topic.
-    pub(super) fn hides(&self, who: &Identity, topic: &str) -> bool {
-        let is_of_queues = self.hidden_streams.as_ref().is_some_and(|streams| {
+    /// True for the queue server's topics, while they are hidden.
+    pub(super) fn hides(&self, topic: &str) -> bool {
+        self.hidden_streams.as_ref().is_some_and(|streams| {
             topic == "__queues" || topic.starts_with("amq.stream.") || streams.contains(topic)
-        });
-        is_of_queues || (topic == RESTORE_TOPIC && self.needs_acls(who))
+        })
+    }
+
+    /// True if no ACL can allow this, and not even a super user may do it.
+    pub(super) fn bars(&self, (operation, resource_type, name): Action<'_>) -> bool {
+        let is_writing = matches!(operation, Operation::Create | Operation::Write);
+        resource_type == ResourceType::Topic
+            && (self.hides(name) || (is_writing && is_restore_topic(name)))
     }
 
     pub(super) fn allows(&self, acls: &Acls, who: &Identity, action: Action<'_>) -> bool {
         let (operation, resource_type, name) = action;
-        if resource_type == ResourceType::Topic && self.hides(who, name) {
+        if self.bars(action) {
             return false;
         }
         !self.needs_acls(who)
@@ -79,8 +82,15 @@ impl Policy {
 
     /// Reports a refusal, unless no ACL could lift it.
     pub(super) fn report(&self, who: &Identity, action: Action<'_>, api: &str) {
-        if !matches!(action, (_, ResourceType::Topic, name) if self.hides(who, name)) {
+        if !self.bars(action) {
             self.denials.borrow_mut().report(who, action, api);
         }
     }
+}
+
+/// That topic has the plan of a running restore, and the host deletes the topics that an unfinished
+/// plan names. A name that collides with it would block all restores.
+fn is_restore_topic(name: &str) -> bool {
+    let unified = name.bytes().map(|it| if it == b'.' { b'_' } else { it });
+    unified.eq(*b"__tabmq_restore")
 }

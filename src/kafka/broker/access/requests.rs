@@ -73,7 +73,10 @@ pub(super) fn check(
     failures.extend(take_out(body, &|target| {
         let named = target.topic.as_ref().zip(target.partition);
         let exists = named.is_none_or(|(topic, index)| rights.has_partition(&topic.name, index));
-        exists.ok_or(ErrorCode::UnknownTopicOrPartition)
+        Err(match exists {
+            true => ErrorCode::OperationNotAttempted,
+            false => ErrorCode::UnknownTopicOrPartition,
+        })
     }));
     (failures, Some(ErrorCode::OperationNotAttempted))
 }

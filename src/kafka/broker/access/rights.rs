@@ -114,17 +114,26 @@ impl<'a> Rights<'a> {
     }
 
     pub(super) fn is_hidden(&self, resource_type: ResourceType, name: &str) -> bool {
-        resource_type == ResourceType::Topic
-            && self
-                .caller
-                .is_some_and(|it| self.policy.hides(&it.identity, name))
+        resource_type == ResourceType::Topic && self.caller.is_some() && self.policy.hides(name)
+    }
+
+    /// See `Policy::bars`.
+    fn is_barred(&self, operation: Operation, resource_type: ResourceType, name: &str) -> bool {
+        self.caller.is_some() && self.policy.bars((operation, resource_type, name))
     }
 
     /// True if the request may name this resource.
     pub(crate) fn permits(&self, resource_type: ResourceType, name: &str) -> bool {
         match self.needed_on(resource_type) {
             Some(operation) => self.check(operation, resource_type, name),
-            None => !self.is_hidden(resource_type, name),
+            None => self.caller.is_none_or(|caller| {
+                let operation = caller.api.needs().on(resource_type);
+                !self.is_barred(
+                    operation.unwrap_or(Operation::Describe),
+                    resource_type,
+                    name,
+                )
+            }),
         }
     }
 
@@ -138,8 +147,10 @@ impl<'a> Rights<'a> {
 
     /// True if the request may cause the creation of this topic.
     pub(crate) fn permits_creation(&self, topic: &str) -> bool {
-        self.allows_on_cluster(Operation::Create)
-            || self.check(Operation::Create, ResourceType::Topic, topic)
+        let operation = Operation::Create;
+        !self.is_barred(operation, ResourceType::Topic, topic)
+            && (self.allows_on_cluster(operation)
+                || self.check(operation, ResourceType::Topic, topic))
     }
 
     /// True if the sender may get a producer id without a transactional id (KIP-679).

@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 
 use tabmq_base::config::KeyType;
 use tabmq_protocol::acl::CLUSTER_NAME;
-use tabmq_protocol::messages::{FindCoordinatorRequest, InitProducerIdRequest, TransactionalId};
+use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
+use tabmq_protocol::messages::{
+    FindCoordinatorRequest, InitProducerIdRequest, TopicName, TransactionalId,
+};
 
 use super::super::every_api::served;
 use super::*;
@@ -208,6 +211,7 @@ fn a_super_user_reaches_no_hidden_topic() {
     for (user, topic) in [
         ("admin", "__queues"),
         ("admin", "amq.stream.log"),
+        ("admin", "__tabmq_restore"),
         ("bob", "__tabmq_restore"),
     ] {
         let named = Named {
@@ -226,4 +230,81 @@ fn a_super_user_reaches_no_hidden_topic() {
         assert_eq!(errors_in(&response), [TOPIC_REFUSED], "{topic}");
     }
     assert_eq!(denials(&bench), [""; 0]);
+}
+
+#[test]
+fn no_client_can_plan_a_restore_but_it_can_see_a_plan() {
+    for has_authorizer in [true, false] {
+        let none = [("authorizer.class.name", "")];
+        let (mut bench, named) = cluster(1, if has_authorizer { &[] } else { &none });
+        let broker = bench.world.broker_mut(BROKER).unwrap();
+        broker.hide_queue_topics(Vec::new());
+        let errors = |bench: &mut Bench, key, version, topic| {
+            let named = Named {
+                topic,
+                id: Uuid::nil(),
+                group: String::new(),
+                broker: named.broker,
+            };
+            let mut request = request(key, version, &named);
+            match &mut request {
+                Request::CreateTopics(it) => it.topics.retain(|it| &**it.name == topic),
+                Request::Metadata(it) => {
+                    let asked =
+                        MetadataRequestTopic::default().with_name(Some(TopicName(text(topic))));
+                    it.topics = Some(vec![asked]);
+                    it.allow_auto_topic_creation = true;
+                }
+                _ => {}
+            }
+            errors_in(&ask_as(bench, BROKER, "admin", version, request))
+        };
+
+        for topic in ["__tabmq_restore", "__tabmq.restore"] {
+            assert_eq!(
+                errors(&mut bench, ApiKey::CreateTopics, 7, topic),
+                [TOPIC_REFUSED]
+            );
+            assert_eq!(
+                errors(&mut bench, ApiKey::Metadata, 9, topic),
+                [TOPIC_REFUSED]
+            );
+        }
+        let plan = "__tabmq_restore";
+        bench.create_topic_through(BROKER, plan, 1, 1);
+        bench.settled(plan, 1, 1);
+        assert_eq!(
+            errors(&mut bench, ApiKey::Produce, 9, plan),
+            [TOPIC_REFUSED]
+        );
+        assert_eq!(errors(&mut bench, ApiKey::Metadata, 9, plan), [0; 0]);
+    }
+}
+
+#[test]
+fn a_refused_transaction_names_each_topic_once() {
+    let (mut bench, named) = cluster(1, &[]);
+    let rights = [
+        (ResourceType::Topic, TOPIC),
+        (ResourceType::TransactionalId, "tx"),
+    ];
+    let acls = rights.map(|(kind, name)| allow("ann", Operation::Write, kind, name));
+    create(&mut bench, acls.into());
+    let Request::AddPartitionsToTxn(mut add) = request(ApiKey::AddPartitionsToTxn, 3, &named)
+    else {
+        panic!()
+    };
+    let mut secret = add.v3_and_below_topics[0].clone();
+    secret.name = TopicName(text("secret"));
+    add.v3_and_below_topics[0].partitions = vec![0, 99];
+    add.v3_and_below_topics.insert(0, secret);
+
+    let response = ask_as(&mut bench, BROKER, "ann", 3, add.into());
+    assert_eq!(errors_in(&response), [TOPIC_REFUSED, 55, 3]);
+    assert_eq!(
+        format!("{response:?}")
+            .matches(&format!("{TOPIC:?}"))
+            .count(),
+        1
+    );
 }
