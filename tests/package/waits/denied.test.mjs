@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka, logLevel } from '../../../dist/sdk/node.js'
 import { AUTHORIZER, acl } from '../../support/acls.mjs'
-import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
+import { defer, kafkajs, open, until } from '../../support/node.mjs'
 import { join, outlasts } from './tools.mjs'
 
 const [WRITE, READ, GROUP] = ['WRITE TOPIC orders', 'READ TOPIC orders', 'READ GROUP g'].map((right) =>
@@ -14,7 +14,7 @@ const NO_READ = /'g' has no consumer for partition 0 of 'orders'.*denied User:AN
 /** @param {import('node:test').TestContext} t */
 async function start(t, ...acls) {
   const warn = t.mock.method(console, 'warn', () => {})
-  const cluster = await open(t, { brokers: 1, profile: 'test', config: AUTHORIZER, topics: ['orders:1:1'], acls })
+  const cluster = await open(t, { brokers: 1, profile: 'test', config: AUTHORIZER, topics: ['orders:2:1'], acls })
   const brokers = await cluster.listen()
 
   /** Runs a consumer that does not come back after a crash. */
@@ -30,7 +30,8 @@ async function start(t, ...acls) {
     await consumer.run({ eachMessage: async () => {} })
     return { crash }
   }
-  const send = () => sendTo(cluster.kafka().producer(), 'orders', 'a lamp')
+  const producer = cluster.kafka().producer()
+  const send = (partition = 0) => producer.send({ topic: 'orders', messages: [{ partition, value: 'a lamp' }] })
   return { cluster, brokers, warn, consume, send, admin: cluster.kafka().admin() }
 }
 
@@ -48,7 +49,8 @@ test('drained waits for the records that a consumer was refused, until it may re
   await cluster.drained()
   assert.deepEqual(got, ['a lamp'])
   await consumer.disconnect()
-  await send()
+  await send(0)
+  await send(1)
   await cluster.drained()
 })
 
@@ -64,6 +66,14 @@ test('drained notices a right that is revoked after waitFor, until a reset', asy
   await cluster.reset()
   await send()
   await cluster.drained()
+})
+
+test('drained fails if a consumer has no right at all on its topic', async (t) => {
+  const { cluster, consume, send } = await start(t, GROUP)
+  await send()
+  await assert.rejects(consume(), /authorization/i)
+  await assert.rejects(cluster.drained(), /nobody has read the records of 'orders' since .* Describe on Topic/)
+  await cluster.drained({ strict: false })
 })
 
 test('both waits name a refused group', async (t) => {

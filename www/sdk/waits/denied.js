@@ -12,7 +12,9 @@ import { reasonsByPartition } from './partitions.js'
 export function checkDenied(poll) {
   for (const denial of poll.denials ?? []) {
     const { operation, resourceType, api } = denial
-    if (resourceType === 'Topic' && operation === 'Read' && api) checkTopic(poll, denial)
+    // A consumer without any right on its topic gets no further than Metadata.
+    const stopsReading = (operation === 'Read' && api) || (operation === 'Describe' && api === 'Metadata')
+    if (resourceType === 'Topic' && stopsReading) checkTopic(poll, denial)
     if (resourceType === 'Group' && (operation === 'Read' || api === 'FindCoordinator')) checkGroup(poll, denial)
   }
 }
@@ -60,17 +62,19 @@ function checkGroup(poll, { resourceName: group, at }) {
 }
 
 /**
- * Finds the records that a group without members has left, unless it has committed since the denial.
+ * Finds the records that a group without members has left, except in the topics that it has committed since the denial.
  * @param {Poll} poll
  * @param {string} group
  * @param {Iterable<string>} topics
  * @param {number} deniedAt
  */
 function checkLeftRecords(poll, group, topics, deniedAt) {
-  const { groups, findings } = poll
+  const { logs, groups, findings } = poll
   if (groups.hasMembers(group)) return
 
-  const check = (/** @type {Partition} */ partition) =>
-    (groups.commitOf(group, partition)?.at ?? 0) > deniedAt ? undefined : whyUncommitted(poll, group, partition)
-  findings.addWork(reasonsByPartition(poll, `group '${group}'`, topics, check), { group })
+  const hasCommittedSince = (/** @type {string} */ topic) =>
+    logs.partitions([topic]).some((partition) => (groups.commitOf(group, partition)?.at ?? 0) > deniedAt)
+  const left = [...topics].filter((topic) => !hasCommittedSince(topic))
+  const check = (/** @type {Partition} */ partition) => whyUncommitted(poll, group, partition)
+  findings.addWork(reasonsByPartition(poll, `group '${group}'`, left, check), { group })
 }

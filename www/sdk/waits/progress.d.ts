@@ -70,8 +70,8 @@ export interface BrokerProgress {
   unknownTopics: { topic: string; clientId: string; software: string }[]
   /** For each probe, how far the search has come. */
   searchResults: ({ offset: number; isRecord: boolean } | null)[]
-  /** What any broker has denied since the last reset, from its events. Null without an authorizer. */
-  denials: Denial[] | null
+  /** What any broker has denied since the last reset, from its events. */
+  denials: Denial[]
 }
 
 /** An event `accessDenied`, with names that are safe to print. */
