@@ -4,6 +4,7 @@ export { ACLS_MAX, ALL_ACLS, aclFilterOf, aclOf } from './acl-spec.js'
 export {
   ANONYMOUS,
   AUTHORIZER,
+  SKIPS_AUTHORIZER,
   STANDARD_AUTHORIZER,
   UNENFORCED_RULES,
   hasAuthorizer,

@@ -1,6 +1,6 @@
 // The brokers of a cluster, in the tab that owns it: opens them from the catalog, and carries out the calls on them.
 import { keepsWhatWorkersLeave } from '../tabmq.js'
-import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded, hasAuthorizer } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
 import { closingForMany, defaultMemoryBytes, sortConfigs, within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
 import { Kafka, Sends } from '../kafka/index.js'
@@ -18,7 +18,14 @@ import { Logs } from './logs.js'
 import { Losses } from './losses.js'
 import { isReady, startAll, statesOf, untilFenced } from './opening.js'
 import { RefusedClients } from './refused-clients.js'
-import { checkConfigNames, rereadFiles, settle, unstoredSettingsOf, withNoExpiry } from './settings.js'
+import {
+  checkConfigNames,
+  rereadFiles,
+  runningSettingsOf,
+  settle,
+  unstoredSettingsOf,
+  withNoExpiry,
+} from './settings.js'
 import { checkStartAcls } from './start-acls.js'
 import { checkStartTopics, configureAutoCreated } from './start-topics.js'
 import { warnOfStorage } from './storage-problems.js'
@@ -41,7 +48,7 @@ export class Cluster {
   #refused = new RefusedClients()
   polls = new BrokerPolls(
     () => new Map(this.reach().up.map((id) => [id, this.#workers.running(id)])),
-    (brokers) => (hasAuthorizer(this.#settings?.config) ? this.#refused.denials(brokers) : null),
+    (brokers) => this.#refused.denials(brokers),
   )
   /**
    * Made at the first `empty`.
@@ -147,7 +154,7 @@ export class Cluster {
     if (this.#onCatalog) void watchCatalog(this.name, this.clusterId, this.#onCatalog, this.#closing.signal)
     const { stored, fromFiles } = rereadFiles(this.#catalog, config, this.#options.namesInFiles)
     const { settings, store } = settle(stored, { ...this.#options, config })
-    this.#settings = this.#options.hasTestProfile ? { ...settings, profile: 'test' } : settings
+    this.#settings = runningSettingsOf(settings, this.#options)
     this.#workers.ignoredConfigs.checkStatic(settings.config)
     this.#options.folder?.raiseVersion()
     await within(

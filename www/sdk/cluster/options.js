@@ -1,6 +1,7 @@
 // The options of `createCluster`.
 import {
   NAMES_IN_FILES,
+  SKIPS_AUTHORIZER,
   TEMPORARY,
   TabmqOptionError,
   anything,
@@ -99,6 +100,7 @@ export function checkOptions(given, storage) {
     profile: options.profile === 'test' ? undefined : options.profile,
     hasTestProfile: options.profile && options.profile === 'test',
     namesInFiles,
+    skipsAuthorizer: Boolean(given[SKIPS_AUTHORIZER]),
     temporary: given[TEMPORARY],
     topics,
     acls: startAcls(options.acls ?? []),

@@ -2,6 +2,7 @@
 // records are deleted, and whoever opens the cluster next may not know them.
 import { configRefusal, isBrokerConfig } from '../tabmq.js'
 import {
+  AUTHORIZER,
   DEFAULT_KAFKA_SERIES,
   DEFAULT_RABBITMQ_SERIES,
   TabmqOptionError,
@@ -61,6 +62,17 @@ export function settle(stored, { profile, config, defaults }) {
     store: stored !== null || defaults?.store !== false,
   }
 }
+
+/**
+ * The stored settings, with the changes that hold only for this start.
+ * @param {Settings} settings
+ * @param {{ hasTestProfile?: boolean, skipsAuthorizer?: boolean }} options
+ * @returns {import('./broker-config.js').RunningSettings}
+ */
+export const runningSettingsOf = ({ profile, config }, { hasTestProfile, skipsAuthorizer }) => ({
+  profile: hasTestProfile ? 'test' : profile,
+  config: skipsAuthorizer ? { ...config, [AUTHORIZER]: '' } : config,
+})
 
 /**
  * As in Kafka, config files are read again at each start, and replace all that earlier files have set. A start without

@@ -139,7 +139,7 @@ export function queueAccess(plan, flags, isJmsShared = false) {
   const jmsServices = services.filter(({ isJms }) => isJms)
   // The flags have their own rules. `--stomp-dialect` would let one service's port speak for the other.
   const hasOpenJms =
-    guardService?.doubts.length === 0 &&
+    (guardService ? guardService.doubts.length === 0 : Boolean(ruledService)) &&
     jmsServices.length > 0 &&
     jmsServices.every(({ login }) => !login) &&
     !(flags.users || flags.insecure || flags.stompDialect)
@@ -151,9 +151,11 @@ export function queueAccess(plan, flags, isJmsShared = false) {
   function unmetOf({ isJms, login, doubts }) {
     if (isJms && hasOpenJms && !isJmsShared) return []
     const storedDataClause = isJms && hasOpenJms ? ', and the stored data does not keep theirs apart' : ''
-    const cause = `it would share the queues of ${guardService?.name}, whose logins differ${storedDataClause}`
+    // A data folder may have the queues of a service that does not start.
+    const owner = guardService ?? (isJms && hasOpenJms ? ruledService : undefined)
+    const cause = `it would share the queues of ${owner?.name}, whose logins differ${storedDataClause}`
     if (doubts.length > 0) return [{ need: 'login', cause: doubts[0], flag: '--user' }]
-    return guardService && login !== guardService.login ? [{ need: 'separation', cause, flag: '--user' }] : []
+    return owner && login !== owner.login ? [{ need: 'separation', cause, flag: '--user' }] : []
   }
 
   const hasUnmet = services.some((service) => unmetOf(service).length > 0)

@@ -229,11 +229,19 @@ test('another authorizer keeps the ports closed, until --insecure-ports opens th
   assert.match(refused.printed.err, /stays closed, because .*com.Opa. Use --insecure-ports/)
 
   const folder = ['--data-dir', folderWith(t, {})]
-  const { at, printed } = await start(t, ...flags, ...folder, '--insecure-ports', '--topic', 'orders')
-  assert.match(printed.err, /--insecure-ports leaves the data folder without an authorizer/)
+  const opened = await start(t, ...flags, ...folder, '--insecure-ports', '--topic', 'orders')
+  const { at, printed } = opened
   assert.match(at['Kafka SASL_PLAINTEXT'], /^127\.0\.0\.1:/)
   await clientAt(t, at['Kafka SASL_PLAINTEXT'], 'a').send('orders')
   assert.match(printed.err, /is open without its access rules, for this machine only/)
+
+  // The flag holds for one start.
+  await opened.stop()
+  const later = await start(t, '--user', 'a:p', ...folder)
+  await assert.rejects(
+    clientAt(t, later.at['Kafka SASL_PLAINTEXT'], 'a').send('orders'),
+    /not authorized|authorization/i,
+  )
 })
 
 test('attach refuses the rules that listen refuses, and no others', async (t) => {

@@ -29,8 +29,8 @@ const textOf = (acl) =>
 /** @param {import('node:test').TestContext} t */
 function withScript(t, script, broker = /** @type {object} */ (k(ON))) {
   const init = { image: 'apache/kafka', volumes: ['./init.sh:/init.sh'], command: 'sh /init.sh' }
-  const { acls, warnings } = withServices(t, { k: broker, init }, { 'init.sh': script })
-  return { acls: acls.map(textOf).join(', '), warnings }
+  const { acls, unenforced, warnings } = withServices(t, { k: broker, init }, { 'init.sh': script })
+  return { acls: acls.map(textOf).join(', '), warnings, ...(unenforced && { unenforced }) }
 }
 
 test('the flags of kafka-acls give the ACLs that the tool would add', (t) => {
@@ -69,19 +69,15 @@ test('a command that is not applied is named with its ACLs', (t) => {
   const line = `${ADD} --allow-principal User:a --topic t`
   for (const [script, warning] of /** @type {[string, RegExp][]} */ ([
     [
-      line.replace('--add', '--remove'),
-      /it removes ACLs. Clients may have more rights than in Docker. These ACLs may be left over: --allow-principal User:a --topic t$/,
-    ],
-    [
       `if curl -s vault; then ${line}; fi`,
       /gets there. These ACLs may be missing: --allow-principal User:a --topic t$/,
     ],
-    [`${line} --deny-principal User:$(whoami)`, /would tell a value.*--deny-principal User:…$/],
+    [`${line} --group $(whoami)`, /would tell a value.*--group …$/],
     [`${line} $(cat /more)`, /would tell all its flags/],
     [`${line} --allow User:b`, /ambiguous/],
     [`${line} --operation Read,Write`, /no operation 'Read,Write'/],
     [`${line} --operation Write --group g`, /does not apply to --group/],
-    [`${line} --producer --deny-principal User:b`, /a role takes neither/],
+    [`${line} --producer --operation Read`, /a role takes neither/],
     [`${line} --consumer`, /needs --group/],
     [`${line} --resource-pattern-type match`, /neither literal nor prefixed/],
     [`${line} --allow-host 10.0.0.0/33`, /invalid range/],
@@ -165,15 +161,31 @@ test('a command for a user or a virtual host that RabbitMQ lacks gets advice for
   )
 })
 
-test('a warning says if a command that is not applied may leave clients more rights', (t) => {
-  const guarded = (flags) => `if curl -s vault; then ${ADD} ${flags}; fi\n`
-  const allows = Array.from({ length: 21 }, (_, at) => guarded(`--allow-principal User:a --topic t${at}`)).join('')
-  const widening = (script, broker = undefined) =>
-    withScript(t, script, broker).warnings.filter((one) => /more rights than in Docker/.test(one))
-  assert.deepEqual(widening(allows), [])
-  assert.match(widening(allows + guarded('--deny-principal User:b --topic t')).join(), /--deny-principal User:b/)
-  assert.equal(widening(allows, k({ ...ON, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' })).length, 20)
-  assert.equal(widening('/scripts/acls.sh').length, 1)
+test('a command that is not applied keeps the ports closed if it would take a right away', (t) => {
+  const allow = '--allow-principal User:a --topic t'
+  const guarded = (flags) => `if curl -s vault; then ${ADD} ${flags}; fi`
+  const lax = k({ ...ON, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' })
+  for (const [script, cause, broker] of /** @type {[string, RegExp, object?][]} */ ([
+    [guarded('--deny-principal User:b --topic t'), /of init .*\(--deny-principal User:b --topic t\): .* gets there$/],
+    [guarded('--deny-p User:b --topic t'), /--deny-principal User:b/],
+    [`${ADD} --deny-principal User:$(whoami) --topic t`, /User:… .* would tell a value$/],
+    [`${ADD} --deny-principal User:b --topic t --operation Raed`, /no operation 'Raed'/],
+    [`${ADD.replace('--add', '--remove')} ${allow}`, /it removes ACLs$/],
+    ['rpk security acl create --deny-role r --topic t --operation read', /a role's$/],
+    [guarded('--allow-principal User:b --topic u'), /--topic u/, lax],
+  ])) {
+    const { acls, unenforced, warnings } = withScript(t, `${ADD} ${allow}\n${script}`, broker)
+    // A data folder must not keep the grants without their limits.
+    assert.equal(acls, '', script)
+    assert.match(String(unenforced), cause)
+    assert.doesNotMatch(`${unenforced}${warnings}`, /hunter2/)
+  }
+
+  for (const script of [guarded('--allow-principal User:b --topic u'), '/scripts/acls.sh']) {
+    const { acls, unenforced, warnings } = withScript(t, `${ADD} ${allow}\n${script}`)
+    assert.deepEqual([acls, unenforced], ['+User:a All Topic:t', undefined])
+    assert.equal(/more rights than in Docker/.test(warnings.join()), script.endsWith('.sh'))
+  }
 })
 
 test("a missing script is named if it is mounted, even at a path like an image's own", (t) => {
@@ -380,11 +392,24 @@ test('a RabbitMQ without a login opens beside an ActiveMQ whose rules keep it fr
   assert.deepEqual(access.started, [plan.queueServices[1]])
 })
 
+test('an ActiveMQ without a login stays apart from a RabbitMQ whose rules keep it from starting', (t) => {
+  const mq = { image: 'rabbitmq:4', ports: ['5672'], volumes: ['./file:/etc/rabbitmq/rabbitmq.conf'] }
+  const file = 'auth_backends.1.authn = internal\nauth_backends.1.authz = http'
+  const plan = withServices(t, { jms: { image: 'apache/activemq-classic', ports: ['61616'] }, mq }, { file })
+  const [jms] = plan.queueServices
+  const accessOf = (isShared) => queueAccess(plan, { host: '127.0.0.1' }, isShared)
+  const portOf = (isShared) => accessOf(isShared).port(jms, jms.ports[0], 'openwire')
+  assert.deepEqual([accessOf(false).hasOpenJms, portOf(false).isOpen], [true, true])
+  assert.match(String(portOf(true).warning), /stays closed, because it would share the queues of mq/)
+})
+
 test("RabbitMQ's other backends for authorization keep its ports closed in spite of --user", (t) => {
   const erlang = (authz) => `[{rabbit, [{auth_backends, [{rabbit_auth_backend_ldap, ${authz}}]}]}].`
   for (const [isOpen, name, file] of /** @type {[boolean, string, string][]} */ ([
     [false, 'rabbitmq.conf', 'auth_backends.1.authn = internal\nauth_backends.1.authz = http'],
     [true, 'rabbitmq.conf', 'auth_backends.1.authn = ldap\nauth_backends.1.authz = internal'],
+    [true, 'rabbitmq.conf', 'auth_backends.1 = internal\nauth_backends.2.authn = ldap\nauth_backends.2.authz = http'],
+    [false, 'rabbitmq.conf', 'auth_backends.1.authn = ldap\nauth_backends.1.authz = http\nauth_backends.2 = internal'],
     [false, 'advanced.config', erlang('rabbit_auth_backend_ldap')],
     [false, 'advanced.config', erlang('[rabbit_auth_backend_internal, rabbit_auth_backend_ip_range]')],
     [true, 'advanced.config', erlang('rabbit_auth_backend_internal')],

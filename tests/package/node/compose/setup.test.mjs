@@ -171,6 +171,9 @@ test('a topic permission is applied, and one that may be missing closes the port
     'curl -T rule.json $(api)/topic-permissions/%2F/ann',
     'is-prod && rabbitmqadmin import /in/rules.json',
     ...['-d @', '--data-binary=@', '-F file=@'].map((flag) => `curl -X POST ${flag}/in/rules.json ${API}/definitions`),
+    ...['curl -d@', 'curl -sd @', 'curl -sd@', 'curl --form file=@', 'wget --post-file='].map(
+      (start) => `${start}/in/rules.json ${API}/definitions`,
+    ),
     `curl -d '${JSON.stringify(RULES)}' ${API}/definitions`,
     `curl -d '{"topic_permissions":[{"user":"'$(whoami)'"}]}' ${API}/definitions`,
     `curl -d @- ${API}/definitions <<EOF\n${JSON.stringify(RULES)}\nEOF`,
@@ -383,6 +386,9 @@ test('a password that a script may change closes the ports, unless it stays the 
     assert.equal(doubtsOf(`${probe} && exit 0; rabbitmqctl delete_user guest`), 1, probe)
   assert.equal(doubtsOf("trap 'rabbitmqctl delete_user guest' EXIT"), 1)
   assert.equal(doubtsOf('curl -sXDELETE mq:15672/api/users/guest'), 1)
+  assert.equal(doubtsOf('curl -X DELETE mq:15672/api/permissions/%2F/guest'), 1)
+  assert.equal(doubtsOf('wget --method=DELETE mq:15672/api/permissions/%2F/guest'), 1)
+  assert.equal(doubtsOf('curl -X PUT -d @all.json mq:15672/api/permissions/shop/guest'), 0)
   const anew = 'rabbitmqctl delete_user guest; rabbitmqctl add_user guest p'
   assert.equal(doubtsOf(`${anew}; is-prod && rabbitmqctl delete_user guest`), 1)
   assert.equal(doubtsOf(`until { ${anew}; }; do sleep 1; done`), 0)

@@ -35,11 +35,10 @@ function keptAuthorizer(plan, dataDir) {
 
 /**
  * The option `config` if tabmq can't enforce the authorization. The brokers still get Kafka's own authorizer, which
- * guards the other ports. With `--insecure-ports`, they get none.
+ * guards the other ports, and which a data folder keeps for later starts.
  * @param {Configs} configs
- * @param {boolean | undefined} insecure
  */
-export function withSubstituteAuthorizer(configs, insecure) {
+export function withSubstituteAuthorizer(configs) {
   const others = configs.filter(([name]) => configNamed(name) !== AUTHORIZER)
-  return { ...Object.fromEntries(others), [AUTHORIZER]: insecure ? null : STANDARD_AUTHORIZER }
+  return { ...Object.fromEntries(others), [AUTHORIZER]: STANDARD_AUTHORIZER }
 }

@@ -5,6 +5,7 @@ import {
   IF_MISSING,
   JOURNAL_TOPIC,
   NAMES_IN_FILES,
+  SKIPS_AUTHORIZER,
   QUEUE_LINK,
   hasAuthorizer,
   isOfStorage,
@@ -251,7 +252,8 @@ async function runCluster() {
   const fileConfigs =
     kafkaSeriesOf(kafkaVersion.version) === '3.9' ? withTimestampLimits(plan?.configs ?? []) : plan?.configs
   const allConfigs = [...(fileConfigs ?? []), ...configFlags]
-  const configs = unenforced ? withSubstituteAuthorizer(allConfigs, flags.insecure) : Object.fromEntries(allConfigs)
+  const configs = unenforced ? withSubstituteAuthorizer(allConfigs) : Object.fromEntries(allConfigs)
+  const skipsAuthorizer = Boolean(unenforced && flags.insecure)
   const cluster = await createCluster({
     brokers: brokerCount,
     profile: /** @type {any} */ (profile),
@@ -259,6 +261,7 @@ async function runCluster() {
     rabbitmqVersion: rabbitmqVersion.version,
     config: configs,
     ...{ [NAMES_IN_FILES]: plan?.brokers.length ? fileConfigs?.map(([name]) => configNamed(name)) : undefined },
+    ...{ [SKIPS_AUTHORIZER]: skipsAuthorizer },
     // As in Docker, a command that creates a topic leaves an existing one as it is.
     topics: [...(plan?.topics ?? []).map((spec) => ({ ...spec, [IF_MISSING]: true })), ...(values.topic ?? [])],
     acls: plan?.acls,
@@ -271,10 +274,6 @@ async function runCluster() {
   undoSettings = link.undoSettings
   if (dataDir && plan) await ensureStartTopics(cluster, plan.alteredTopics)
   warnOfKeptSettings(cluster, configs, profile, Boolean(plan?.brokers.length))
-  if (dataDir && unenforced && flags.insecure)
-    console.warn(
-      'tabmq: --insecure-ports leaves the data folder without an authorizer. A later start checks no ACLs, even with --host, unless its file or --config sets authorizer.class.name',
-    )
   warnOfFewBrokers(cluster)
   const topics = topicsOf(plan?.topics, values.topic)
 
@@ -305,7 +304,7 @@ async function runCluster() {
   const rows = []
   /** @type {Partial<ReturnType<typeof kafkaLogins> & { backend: Parameters<typeof kafkaLogins>[0] }>} */
   let kafkaAuth = { users: {} }
-  const hasAcls = hasAuthorizer(cluster.settings?.config)
+  const hasAcls = !skipsAuthorizer && hasAuthorizer(cluster.settings?.config)
   const furtherAcls = hasAcls && plan && dataDir ? await countFurtherAcls(cluster, plan) : 0
   const addresses =
     kafka &&

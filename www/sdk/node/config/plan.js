@@ -103,6 +103,10 @@ export function planOf(files, options, warn) {
     // The brokers beyond `count` have rules for the same topics.
     const { allowsEveryone, ...authorizer } = authorizerOf(allBrokers, overridden, warn)
     const foreign = otherClusters.flatMap(({ service }) => service ?? [])
+    const { acls, unenforced } =
+      authorizer.isOn && !authorizer.unenforced
+        ? setupAcls(active, { setup, foreign, allowsEveryone }, warn)
+        : { acls: [], unenforced: authorizer.unenforced }
 
     const plan = {
       /** The number of brokers in the compose file, of which `count` start. */
@@ -116,10 +120,9 @@ export function planOf(files, options, warn) {
       brokers: listening,
       kafkaImages: brokers.flatMap(({ service }) => (service?.baseImage ? kafkaVersionIn(service.baseImage) : [])),
       configs: [...sharedConfigs(brokers, { ...limits, overridden }, warn), ...authorizer.configs],
-      acls:
-        authorizer.isOn && !authorizer.unenforced ? setupAcls(active, { setup, foreign, allowsEveryone }, warn) : [],
+      acls,
       /** Why tabmq can't enforce Kafka's authorization. */
-      unenforced: authorizer.unenforced,
+      unenforced,
       ...usableTopics(
         withCommands(variableTopics, allBrokers.length > 0 ? active : []),
         { ...limits, taken: flagTopics, setup },

@@ -60,10 +60,10 @@ const isImport = (words) => /^rabbitmq(ctl|admin) .*import|\/api\/definitions$/.
 function textsOf(words, { files, hereDocuments }) {
   const paths = [
     ...importedBy(words),
-    ...flagValues(words, '-T', '--upload-file'),
-    ...words.flatMap((word) => /^(?:-d|[\w-]+=)?@([^;]+)/.exec(word)?.[1] ?? []),
+    ...flagValues(words, '-T', '--upload-file', '--post-file', '--body-file'),
+    ...words.flatMap((word) => /^(?:-[a-zA-Z]*d|[\w-]+=)?@([^;]+)/.exec(word)?.[1] ?? []),
   ]
-  const inline = words.flatMap((word) => /^(?:-d|[\w-]+=)?(\s*\{.*)/s.exec(word)?.[1] ?? [])
+  const inline = words.flatMap((word) => /^(?:-[a-zA-Z]*d|[\w-]+=)?(\s*\{.*)/s.exec(word)?.[1] ?? [])
   const readsInput = paths.includes('-') || paths.length + inline.length === 0
   return [
     ...inline,

@@ -15,8 +15,16 @@ const INTERNAL = /(^|_)internal$/
  * @param {Map<string, string>} settings
  */
 export function foreignAuthorization(settings) {
+  // The backends after the internal one decide only about the further users that they admit.
+  const rankOf = (/** @type {string} */ key) => Number(key.split('.')[1])
+  const internal = [...settings].filter(([key, value]) => /^auth_backends\.\d+$/.test(key) && INTERNAL.test(value))
   const [key] =
-    [...settings].find(([key, value]) => /^auth_backends\.\w+\.authz\b/.test(key) && !INTERNAL.test(value)) ?? []
+    [...settings].find(
+      ([key, value]) =>
+        /^auth_backends\.\w+\.authz\b/.test(key) &&
+        !INTERNAL.test(value) &&
+        !internal.some(([earlier]) => rankOf(earlier) < rankOf(key)),
+    ) ?? []
   return key && `tabmq can't ask the backend in its ${key}`
 }
 

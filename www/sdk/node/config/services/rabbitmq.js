@@ -144,9 +144,7 @@ export function rabbitmqService(service, context) {
   const guest = users.find(isUsualGuest)
 
   const revoking = unappliedCommands.find(
-    (words) =>
-      REVOKES.test(changeOf(words) ?? '') &&
-      users.some((one) => mayMentionUser(words, one.name) && !keepsPassword(words, one)),
+    (words) => revokes(words) && users.some((one) => mayMentionUser(words, one.name) && !keepsPassword(words, one)),
   )
   if (revoking) doubts.push(`tabmq can't apply its command ${changeOf(revoking)}`)
   if (guest && usersIn(conditionalDefinitions).some((one) => one.name === 'guest' && !isUsualGuest(one)))
@@ -224,6 +222,12 @@ export function rabbitmqService(service, context) {
     skippedPorts,
     warnings,
   }
+}
+
+/** @param {string[]} words */
+function revokes(words) {
+  const change = changeOf(words) ?? ''
+  return REVOKES.test(change) || (change.endsWith('/api/permissions') && words.some((word) => word.endsWith('DELETE')))
 }
 
 /**

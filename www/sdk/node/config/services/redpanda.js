@@ -9,8 +9,8 @@ import { placeIn } from './registry.js'
 /** @typedef {import('../compose/service.js').Service} Service */
 
 const FOLDER = '/etc/redpanda'
-/** Matches a SASL setting in a flag, a variable, a file or a command of rpk, unless its value is clearly off. */
 const IMPORTS = /cluster config import/i
+/** Matches a SASL setting in a flag, a variable, a file or a command of rpk, unless its value is clearly off. */
 const ASKS_FOR_SASL = /(enable_sasl|kafka_enable_authorization)["'=:\s]+(?!["'=:\s]|false|null)/i
 
 /** @type {Record<string, string>} */

@@ -20,18 +20,21 @@ const TOOLS = [
 ]
 
 /**
- * Applies only the commands that are sure to run, since a guess could grant a right that production lacks.
+ * Applies only the commands that are sure to run, since a guess could grant a right that production lacks. If another
+ * command would take a right away, none is applied, and `unenforced` says why the ports must stay closed.
  * @param {Service[]} services
  * @param {{ setup: import('./setup-commands.js').SetupCommands, foreign: Service[], allowsEveryone: boolean }} context
  *   `foreign`: the brokers of clusters that don't start. `allowsEveryone`: a resource without ACLs is open
  * @param {import('./kafka.js').Warn} warn
- * @returns {AclEntry[]}
+ * @returns {{ acls: AclEntry[], unenforced?: string }}
  */
 export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
   /** @type {Map<string, AclEntry>} */
   const acls = new Map()
   /** @type {Set<string>} */
   const skipped = new Set()
+  /** @type {[words: string[], extent: 'all' | 'some' | 'none'][]} */
+  const marks = []
   const foreignHosts = new Set(foreign.flatMap(({ hosts }) => hosts))
   const isForeign = (/** @type {string[]} */ words) =>
     words.some((word) => word.split(/[=,]/).some((part) => foreignHosts.has(/^(.*):\d+$/.exec(part)?.[1] ?? '')))
@@ -50,16 +53,20 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
         const added = total > ACLS_MAX ? [] : aclsOf(flags)
         if ((total += added.length) > ACLS_MAX) throw new Error(`the commands add more than ${ACLS_MAX} ACLs`)
         for (const acl of added) acls.set(JSON.stringify(acl), acl)
-        setup.mark(words, slip ? 'some' : 'all')
+        marks.push([words, slip ? 'some' : 'all'])
         if (slip) skipped.add(slipWarning(service, slip, `It adds only these ACLs: ${textOf(flags)}`))
       } catch (error) {
-        const effect = flags.has('remove') ? 'may be left over' : 'may be missing'
+        // With `allowsEveryone`, the first ACL of a resource takes it from all others.
+        const denies = flags.has('deny-principal') || words.some((word) => word.startsWith('--deny-'))
+        if (allowsEveryone || denies || flags.has('remove')) {
+          const command = `a command of ${service.name} that limits rights (${textOf(flags)})`
+          return { acls: [], unenforced: `tabmq can't apply ${command}: ${error.message}` }
+        }
         // A flag that tabmq can't read may be a denial.
-        const mayWiden = allowsEveryone || problem || flags.has('remove') || flags.has('deny-principal')
         skipped.add(
-          `ignored a command of ${service.name}, because ${error.message}. ${mayWiden ? `${MORE_RIGHTS}. ` : ''}These ACLs ${effect}: ${textOf(flags)}`,
+          `ignored a command of ${service.name}, because ${error.message}. ${problem ? `${WIDENS} than intended. ` : ''}These ACLs may be missing: ${textOf(flags)}`,
         )
-        setup.mark(words, 'none')
+        marks.push([words, 'none'])
       }
     }
 
@@ -84,7 +91,8 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
   const sentences = [...skipped].sort((a, b) => widens(b) - widens(a))
   for (const sentence of sentences.slice(0, WARNINGS_MAX)) warn(sentence)
   if (skipped.size > WARNINGS_MAX) warn(`ignored ${skipped.size - WARNINGS_MAX} more commands that change ACLs`)
-  return [...acls.values()]
+  for (const [words, extent] of marks) setup.mark(words, extent)
+  return { acls: [...acls.values()] }
 }
 
 /**

@@ -27,6 +27,11 @@ const NOUN =
 /** The RabbitMQ plugins that tabmq has built in. */
 const PLUGIN =
   /^rabbitmq_(management(_agent)?|shovel(_management)?|(web_)?stomp|(consistent_hash|delayed_message|random|recent_history|jms_topic)_exchange)$/
+/** For each HTTP client, the words with which it sends more than a GET. */
+const HTTP_CHANGES = {
+  curl: /^(-\w*X|--request=)?(PUT|POST|DELETE)$|^(-[fikLqsSv]*[dFT]|--(data|json|form|upload-file))/,
+  wget: /^(--method=)?(PUT|POST|DELETE)$|^--post-(data|file)/,
+}
 const MANAGEMENT_PATH =
   /\/api\/(queues|exchanges|bindings|vhosts|users|(topic-)?permissions|policies|parameters|definitions)\b/
 
@@ -41,12 +46,13 @@ export const isPassive = (words) => PASSIVE_COMMANDS.test(words[0])
 export function changeOf(words) {
   if (isPassive(words)) return undefined
   const names = words.map((word) => word.slice(word.lastIndexOf('/') + 1).replace(/\.sh$/, ''))
-  if (
-    names.includes('curl') &&
-    words.some((word) => /^(-\w*X|--request=)?(PUT|POST|DELETE)$|^(-[dFT]$|--data|--json)/.test(word))
-  ) {
+  const [client] =
+    Object.entries(HTTP_CHANGES).find(
+      ([name, flag]) => names.includes(name) && words.some((word) => flag.test(word)),
+    ) ?? []
+  if (client) {
     const [path] = MANAGEMENT_PATH.exec(words.join(' ')) ?? []
-    return path && `curl ${path}`
+    return path && `${client} ${path}`
   }
 
   if (words.some((word) => word.endsWith(UNKNOWN)) && words.includes('--create') && words.includes('--topic'))
