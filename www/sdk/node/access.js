@@ -152,7 +152,7 @@ export function queueAccess(plan, flags, isJmsShared = false) {
     if (isJms && hasOpenJms && !isJmsShared) return []
     const storedDataClause = isJms && hasOpenJms ? ', and the stored data does not keep theirs apart' : ''
     // A data folder may have the queues of a service that does not start.
-    const owner = guardService ?? (isJms && hasOpenJms ? ruledService : undefined)
+    const owner = guardService ?? (isJms && !flags.users && !flags.insecure ? ruledService : undefined)
     const cause = `it would share the queues of ${owner?.name}, whose logins differ${storedDataClause}`
     if (doubts.length > 0) return [{ need: 'login', cause: doubts[0], flag: '--user' }]
     return owner && login !== owner.login ? [{ need: 'separation', cause, flag: '--user' }] : []

@@ -10,11 +10,10 @@ import { reasonsByPartition } from './partitions.js'
 
 /** @param {Poll} poll */
 export function checkDenied(poll) {
-  for (const denial of poll.denials ?? []) {
+  for (const denial of poll.denials) {
     const { operation, resourceType, api } = denial
-    // A consumer without any right on its topic gets no further than Metadata.
-    const stopsReading = (operation === 'Read' && api) || (operation === 'Describe' && api === 'Metadata')
-    if (resourceType === 'Topic' && stopsReading) checkTopic(poll, denial)
+    // A consumer without any right on its topic is refused Describe, and never fetches.
+    if (resourceType === 'Topic' && ['Read', 'Describe'].includes(operation) && api) checkTopic(poll, denial)
     if (resourceType === 'Group' && (operation === 'Read' || api === 'FindCoordinator')) checkGroup(poll, denial)
   }
 }

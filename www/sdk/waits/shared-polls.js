@@ -145,7 +145,7 @@ export class SharedPolls {
       logs,
       groups: new Groups(brokers, logs),
       unknownTopics: brokers.flatMap(({ unknownTopics }) => unknownTopics),
-      denials: brokers[0]?.denials,
+      denials: brokers[0]?.denials ?? [],
       brokersUptime: JSON.stringify([logs.newest?.registrations, brokers.map(({ id }) => id).sort()]),
       server: queues?.status === 200 ? body : undefined,
       serverPendingReason: queues?.status === 200 ? undefined : body?.reason,

@@ -88,8 +88,8 @@ impl Policy {
     }
 }
 
-/// That topic has the plan of a running restore, and the host deletes the topics that an unfinished
-/// plan names. A name that collides with it would block all restores.
+/// `__tabmq_restore` has the plan of a running restore, and the host deletes the topics that an
+/// unfinished plan names. A name that collides with it would block all restores.
 fn is_restore_topic(name: &str) -> bool {
     let unified = name.bytes().map(|it| if it == b'.' { b'_' } else { it });
     unified.eq(*b"__tabmq_restore")

@@ -229,6 +229,7 @@ test('another authorizer keeps the ports closed, until --insecure-ports opens th
   assert.match(refused.printed.err, /stays closed, because .*com.Opa. Use --insecure-ports/)
 
   const folder = ['--data-dir', folderWith(t, {})]
+  flags.push('--config', 'allow.everyone.if.no.acl.found=true')
   const opened = await start(t, ...flags, ...folder, '--insecure-ports', '--topic', 'orders')
   const { at, printed } = opened
   assert.match(at['Kafka SASL_PLAINTEXT'], /^127\.0\.0\.1:/)

@@ -169,10 +169,9 @@ test('a command that is not applied keeps the ports closed if it would take a ri
     [guarded('--deny-principal User:b --topic t'), /of init .*\(--deny-principal User:b --topic t\): .* gets there$/],
     [guarded('--deny-p User:b --topic t'), /--deny-principal User:b/],
     [`${ADD} --deny-principal User:$(whoami) --topic t`, /User:… .* would tell a value$/],
-    [`${ADD} --deny-principal User:b --topic t --operation Raed`, /no operation 'Raed'/],
     [`${ADD.replace('--add', '--remove')} ${allow}`, /it removes ACLs$/],
     ['rpk security acl create --deny-role r --topic t --operation read', /a role's$/],
-    [guarded('--allow-principal User:b --topic u'), /--topic u/, lax],
+    [guarded('--allow-principal User:b --topic u'), /ends allow.everyone.if.no.acl.found .*--topic u/, lax],
   ])) {
     const { acls, unenforced, warnings } = withScript(t, `${ADD} ${allow}\n${script}`, broker)
     // A data folder must not keep the grants without their limits.
@@ -181,7 +180,9 @@ test('a command that is not applied keeps the ports closed if it would take a ri
     assert.doesNotMatch(`${unenforced}${warnings}`, /hunter2/)
   }
 
-  for (const script of [guarded('--allow-principal User:b --topic u'), '/scripts/acls.sh']) {
+  // With a mistake, the denial would be missing in Docker too.
+  const mistaken = `${ADD} --deny-principal User:b --topic t --operation Raed`
+  for (const script of [guarded('--allow-principal User:b --topic u'), mistaken, '/scripts/acls.sh']) {
     const { acls, unenforced, warnings } = withScript(t, `${ADD} ${allow}\n${script}`)
     assert.deepEqual([acls, unenforced], ['+User:a All Topic:t', undefined])
     assert.equal(/more rights than in Docker/.test(warnings.join()), script.endsWith('.sh'))
@@ -401,6 +402,8 @@ test('an ActiveMQ without a login stays apart from a RabbitMQ whose rules keep i
   const portOf = (isShared) => accessOf(isShared).port(jms, jms.ports[0], 'openwire')
   assert.deepEqual([accessOf(false).hasOpenJms, portOf(false).isOpen], [true, true])
   assert.match(String(portOf(true).warning), /stays closed, because it would share the queues of mq/)
+  const withDialect = queueAccess(plan, { host: '127.0.0.1', stompDialect: 'rabbitmq' })
+  assert.equal(withDialect.port(jms, jms.ports[0], 'openwire').isOpen, false)
 })
 
 test("RabbitMQ's other backends for authorization keep its ports closed in spite of --user", (t) => {

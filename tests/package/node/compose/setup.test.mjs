@@ -168,10 +168,10 @@ test('a topic permission is applied, and one that may be missing closes the port
     `is-prod && ${RESTRICT}`,
     'rabbitmqctl set_topic_permissions ann amq.topic "$(pattern)" .',
     ...['ann', 'ann/amq.topic', '%61nn'].map((end) => `curl -X PUT -d @rule.json ${API}/topic-permissions/%2F/${end}`),
-    'curl -T rule.json $(api)/topic-permissions/%2F/ann',
+    ...['-T ', '-sT ', '-T'].map((flag) => `curl ${flag}rule.json $(api)/topic-permissions/%2F/ann`),
     'is-prod && rabbitmqadmin import /in/rules.json',
     ...['-d @', '--data-binary=@', '-F file=@'].map((flag) => `curl -X POST ${flag}/in/rules.json ${API}/definitions`),
-    ...['curl -d@', 'curl -sd @', 'curl -sd@', 'curl --form file=@', 'wget --post-file='].map(
+    ...['curl -d@', 'curl -sd @', 'curl -sd@', 'curl -X POST -sT ', 'curl --form file=@', 'wget --post-file='].map(
       (start) => `${start}/in/rules.json ${API}/definitions`,
     ),
     `curl -d '${JSON.stringify(RULES)}' ${API}/definitions`,

@@ -2,6 +2,7 @@
 import { AUTHORIZER, STANDARD_AUTHORIZER } from '../../base/index.js'
 import { brokersAuthorizer, unenforcedIn } from '../config/authorization.js'
 import { configNamed } from '../config/config-names.js'
+import { ALLOW_EVERYONE } from '../config/services/kafka-authorizer.js'
 import { byName } from '../config/services/kafka-configs.js'
 import { storedIn } from '../folder/read-folder.js'
 
@@ -35,10 +36,11 @@ function keptAuthorizer(plan, dataDir) {
 
 /**
  * The option `config` if tabmq can't enforce the authorization. The brokers still get Kafka's own authorizer, which
- * guards the other ports, and which a data folder keeps for later starts.
+ * guards the other ports, and which a data folder keeps for later starts. It lacks the ACLs, so it must not allow
+ * everyone where it finds none.
  * @param {Configs} configs
  */
 export function withSubstituteAuthorizer(configs) {
-  const others = configs.filter(([name]) => configNamed(name) !== AUTHORIZER)
-  return { ...Object.fromEntries(others), [AUTHORIZER]: STANDARD_AUTHORIZER }
+  const others = configs.filter(([name]) => ![AUTHORIZER, ALLOW_EVERYONE].includes(configNamed(name)))
+  return { ...Object.fromEntries(others), [AUTHORIZER]: STANDARD_AUTHORIZER, [ALLOW_EVERYONE]: 'false' }
 }

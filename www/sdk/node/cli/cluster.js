@@ -285,7 +285,7 @@ async function runCluster() {
   link.isSeparate = isSeparate
   link.hasOpenJms = access.hasOpenJms
   link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
-  if (isSeparate || hasLocalGuest) link.hideTopics?.([])
+  if (isSeparate || hasLocalGuest || skipsAuthorizer) link.hideTopics?.([])
 
   const hasQueues =
     flagDefinitions.length > 0 ||

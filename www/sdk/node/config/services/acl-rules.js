@@ -11,14 +11,17 @@ import {
 
 /** @typedef {import('../../../index.js').AclEntry} AclEntry */
 /**
- * A command's flags by their full names, each with its values. `problem` is set if some can't be read,
- * and `slip` if the command runs, but not as its author meant it. Both follow "because".
- * @typedef {{ flags: Map<string, string[]>, problem?: string, slip?: string }} AclFlags
+ * A command's flags by their full names, each with its values. `unread` is set if tabmq can't read some, `mistake` if
+ * the tool refuses them, and `slip` if the command runs, but not as its author meant it. Each follows "because".
+ * @typedef {{ flags: Map<string, string[]>, unread?: string, mistake?: string, slip?: string }} AclFlags
  */
 /**
  * Resources of one kind, and the operations on each.
  * @typedef {{ flag: keyof typeof RESOURCES, operations: string[] }} Grant
  */
+
+/** For a command that would work in Docker, but that tabmq can't apply. Other errors are mistakes in the command. */
+export class Unsupported extends Error {}
 
 const CONFIGS = ['DESCRIBE_CONFIGS', 'ALTER_CONFIGS']
 const OPERATIONS = { ...AclOperationTypes, CREATE_TOKENS: 13, DESCRIBE_TOKENS: 14, TWO_PHASE_COMMIT: 15 }
@@ -88,7 +91,7 @@ export function aclsOf(flags, grants) {
   const clients = sides.reduce((sum, { principals, hosts }) => sum + principals.length * hosts.length, 0)
   const count = clients * resources.reduce((sum, { operations }) => sum + operations.length, 0)
   if (count === 0) throw new Error('it lacks a principal, an operation or a resource')
-  if (count > ACLS_MAX) throw new Error(`it has more than ${ACLS_MAX} ACLs`)
+  if (count > ACLS_MAX) throw new Unsupported(`it has more than ${ACLS_MAX} ACLs`)
   if (resources.some(({ resourceName }) => resourceName === '')) throw new Error("a resource's name is empty")
   for (const { principals, hosts } of sides) {
     if (!principals.every((principal) => principal.includes(':'))) throw new Error('a principal is not TYPE:NAME')

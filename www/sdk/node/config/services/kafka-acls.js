@@ -42,7 +42,7 @@ export function kafkaAclsFlags(words) {
   let previous = ''
   for (let at = Math.max(named, 0) + 1; at < words.length && words[at] !== '--'; at++) {
     const [, given, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(words[at]) ?? []
-    if ((given ?? words[at]).includes(UNKNOWN)) call.problem ??= 'only running the script would tell all its flags'
+    if ((given ?? words[at]).includes(UNKNOWN)) call.unread ??= 'only running the script would tell all its flags'
     // The tool ignores a word that belongs to no flag.
     if (given === undefined) {
       call.slip ??= slipOf(words[at], previous)
@@ -54,7 +54,7 @@ export function kafkaAclsFlags(words) {
     const [name, other] = FLAGS.includes(given) ? [given] : FLAGS.filter((flag) => flag.startsWith(given))
     previous = other ? '' : (name ?? '')
     if (!name || other) {
-      call.problem ??= 'it has an unknown or ambiguous flag'
+      call.mistake ??= 'it has an unknown or ambiguous flag'
       continue
     }
     const values = flags.get(name) ?? []
@@ -63,15 +63,15 @@ export function kafkaAclsFlags(words) {
     const isOptional = OPTIONAL_VALUE.includes(name)
     const value = attached ?? (isOptional && words[at + 1]?.startsWith('-') ? undefined : words[++at])
     if (value !== undefined) values.push(name === 'transactional-id' ? value : value.trim())
-    else if (!isOptional) call.problem ??= `--${name} has no value`
+    else if (!isOptional) call.mistake ??= `--${name} has no value`
   }
 
   for (const name of CONNECTION) flags.delete(name)
   const hasWrongDash = words.slice(named + 1).some((word) => WRONG_DASH.test(word))
   if (!['add', 'remove', 'list'].some((action) => flags.has(action)) && (flags.size > 0 || hasWrongDash))
-    call.problem ??= hasWrongDash ? HAS_WRONG_DASH : 'it has no action, such as --add'
+    call.mistake ??= hasWrongDash ? HAS_WRONG_DASH : 'it has no action, such as --add'
 
-  const changes = flags.has('add') || flags.has('remove') || (call.problem && !flags.has('list'))
+  const changes = flags.has('add') || flags.has('remove') || ((call.unread ?? call.mistake) && !flags.has('list'))
   return changes && !flags.has('help') && !flags.has('version') ? call : undefined
 }
 

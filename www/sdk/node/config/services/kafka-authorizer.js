@@ -6,7 +6,7 @@ import { configNamed } from '../config-names.js'
 /** @typedef {import('./kafka.js').Broker} Broker */
 
 const SUPER_USERS = 'super.users'
-const ALLOW_EVERYONE = 'allow.everyone.if.no.acl.found'
+export const ALLOW_EVERYONE = 'allow.everyone.if.no.acl.found'
 export const AUTHORIZER_CONFIGS = [AUTHORIZER, SUPER_USERS, ALLOW_EVERYONE]
 /** Finds those configs in a script, under Kafka's names or as variables. */
 const IN_SCRIPT = new RegExp(

@@ -44,10 +44,21 @@ function mayRestrict(words, users) {
   if (isPassive(words)) return false
   if (words.includes('set_topic_permissions')) return users.some(({ name }) => mayMentionUser(words, name))
   const isPut =
-    words.some((word) => /PUT$|^(-T|--upload-file)$/.test(word)) ||
+    uploadsOf(words).length > 0 ||
+    words.some((word) => word.endsWith('PUT')) ||
     flagValues(words, '-X', '--request').some((method) => method.includes(UNKNOWN))
   return isPut && words.some((word) => word.includes('/topic-permissions/'))
 }
+
+/**
+ * The files that curl sends with PUT.
+ * @param {string[]} words
+ */
+const uploadsOf = (words) =>
+  words.flatMap((word, at) => {
+    const [, attached] = /^(?:-[fikLqsSv]*T|--upload-file=?)(.*)/s.exec(word) ?? []
+    return attached === '' ? (words[at + 1] ?? []) : (attached ?? [])
+  })
 
 /** @param {string[]} words */
 const isImport = (words) => /^rabbitmq(ctl|admin) .*import|\/api\/definitions$/.test(changeOf(words) ?? '')
@@ -60,7 +71,8 @@ const isImport = (words) => /^rabbitmq(ctl|admin) .*import|\/api\/definitions$/.
 function textsOf(words, { files, hereDocuments }) {
   const paths = [
     ...importedBy(words),
-    ...flagValues(words, '-T', '--upload-file', '--post-file', '--body-file'),
+    ...uploadsOf(words),
+    ...flagValues(words, '--post-file', '--body-file'),
     ...words.flatMap((word) => /^(?:-[a-zA-Z]*d|[\w-]+=)?@([^;]+)/.exec(word)?.[1] ?? []),
   ]
   const inline = words.flatMap((word) => /^(?:-[a-zA-Z]*d|[\w-]+=)?(\s*\{.*)/s.exec(word)?.[1] ?? [])

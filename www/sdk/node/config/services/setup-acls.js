@@ -1,6 +1,7 @@
 // The ACLs that the commands of a compose file add, and warnings about those that tabmq may have missed.
 import { ACLS_MAX } from '../../../base/index.js'
 import { UNKNOWN } from '../compose/shell.js'
+import { Unsupported } from './acl-rules.js'
 import { kafkaAcls, kafkaAclsFlags } from './kafka-acls.js'
 import { rpkAclFlags, rpkAcls } from './rpk-acls.js'
 import { unreadScriptsOf } from './selection.js'
@@ -43,28 +44,30 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
   for (const service of services.filter((one) => !foreign.includes(one))) {
     const certain = new Set(service.commands.map(String))
     const calls = [...service.commands, ...service.inCases].flatMap(callsIn)
-    for (const { words, flags, problem, slip, aclsOf } of calls) {
+    for (const { words, flags, unread, mistake, slip, aclsOf } of calls) {
       if (isForeign(words)) continue
       try {
-        if (flags.has('remove')) throw new Error('it removes ACLs')
-        if (!certain.has(String(words))) throw new Error("tabmq can't tell whether the script gets there")
-        if (problem) throw new Error(problem)
-        if ([...flags.values()].join().includes(UNKNOWN)) throw new Error('only running the script would tell a value')
+        if (flags.has('remove')) throw new Unsupported('it removes ACLs')
+        if (!certain.has(String(words))) throw new Unsupported("tabmq can't tell whether the script gets there")
+        if (unread) throw new Unsupported(unread)
+        if (mistake) throw new Error(mistake)
+        if ([...flags.values()].join().includes(UNKNOWN))
+          throw new Unsupported('only running the script would tell a value')
         const added = total > ACLS_MAX ? [] : aclsOf(flags)
-        if ((total += added.length) > ACLS_MAX) throw new Error(`the commands add more than ${ACLS_MAX} ACLs`)
+        if ((total += added.length) > ACLS_MAX) throw new Unsupported(`the commands add more than ${ACLS_MAX} ACLs`)
         for (const acl of added) acls.set(JSON.stringify(acl), acl)
         marks.push([words, slip ? 'some' : 'all'])
         if (slip) skipped.add(slipWarning(service, slip, `It adds only these ACLs: ${textOf(flags)}`))
       } catch (error) {
-        // With `allowsEveryone`, the first ACL of a resource takes it from all others.
-        const denies = flags.has('deny-principal') || words.some((word) => word.startsWith('--deny-'))
-        if (allowsEveryone || denies || flags.has('remove')) {
-          const command = `a command of ${service.name} that limits rights (${textOf(flags)})`
+        const limit = limitIn(words, flags, allowsEveryone)
+        if (limit && error instanceof Unsupported) {
+          const command = `a command of ${service.name} that ${limit} (${textOf(flags)})`
           return { acls: [], unenforced: `tabmq can't apply ${command}: ${error.message}` }
         }
         // A flag that tabmq can't read may be a denial.
+        const risk = unread ? `${MORE_RIGHTS}. ` : limit || mistake ? `${WIDENS} than intended. ` : ''
         skipped.add(
-          `ignored a command of ${service.name}, because ${error.message}. ${problem ? `${WIDENS} than intended. ` : ''}These ACLs may be missing: ${textOf(flags)}`,
+          `ignored a command of ${service.name}, because ${error.message}. ${risk}These ACLs may be missing: ${textOf(flags)}`,
         )
         marks.push([words, 'none'])
       }
@@ -93,6 +96,18 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
   if (skipped.size > WARNINGS_MAX) warn(`ignored ${skipped.size - WARNINGS_MAX} more commands that change ACLs`)
   for (const [words, extent] of marks) setup.mark(words, extent)
   return { acls: [...acls.values()] }
+}
+
+/**
+ * How a command takes a right away, if it does.
+ * @param {string[]} words
+ * @param {AclFlags['flags']} flags
+ * @param {boolean} allowsEveryone
+ */
+function limitIn(words, flags, allowsEveryone) {
+  const denies = flags.has('deny-principal') || words.some((word) => word.startsWith('--deny-'))
+  if (denies || flags.has('remove')) return 'takes a right away'
+  return allowsEveryone ? 'ends allow.everyone.if.no.acl.found for its resources' : undefined
 }
 
 /**
