@@ -139,6 +139,17 @@ test('a user sees only the topic that an ACL allows', async (t) => {
   assert.equal(await node(sample(ACCESS, 'connectKafka')), "[ 'orders' ]\n")
 })
 
+test('a test notices a refusal that its app hides', async (t) => {
+  const { node } = await project(t)
+  const withApp = (/** @type {string} */ topic) => {
+    const app = `await kafka.producer().send({ topic: '${topic}', messages: [{ value: 'a' }] }).catch(() => {})`
+    const check = sample(TESTS, 'accessDenied').replace('// Run the app, and then:', app)
+    return `import assert from 'node:assert'\n${sample(ACCESS, 'connectKafka').replace(/^console.log.*/m, check)}`
+  }
+  await node(withApp('orders'))
+  await assert.rejects(node(withApp('salaries')), /AssertionError.*resourceName: 'salaries'/s)
+})
+
 test('a client logs in over TLS with the self-signed certificate', async (t) => {
   const { folder, sh } = await project(t)
   const [openssl, command] = sample(ACCESS, 'openssl').split('\n')
@@ -156,7 +167,7 @@ test('a client logs in over TLS with the self-signed certificate', async (t) => 
 
 test('a second listener gets its own address', async (t) => {
   const { node } = await project(t)
-  assert.match(await node(withCluster(sample(ACCESS, 'listeners:'))), /^\[ '127\.0\.0\.1:\d+' \]\n$/)
+  assert.match(await node(withCluster(sample('docs/node/listeners.md', 'listeners:'))), /^\[ '127\.0\.0\.1:\d+' \]\n$/)
 })
 
 test('another cluster gets a copied record and a sent one', async (t) => {
