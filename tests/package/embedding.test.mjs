@@ -84,14 +84,14 @@ test('sends go on if the back/forward cache has dropped their wake-up', { timeou
     const { postMessage } = MessagePort.prototype
     const dropped = new Promise((resolve) => {
       MessagePort.prototype.postMessage = function (...given) {
-        if (given[0] === null) resolve(undefined)
+        // The wake-up is the number of its task.
+        if (typeof given[0] === 'number') resolve(undefined)
         else Reflect.apply(postMessage, this, given)
       }
     })
     const sends = [send(), send()]
     await dropped
     MessagePort.prototype.postMessage = postMessage
-    dispatchEvent(new PageTransitionEvent('pageshow'))
     return (await Promise.all(sends)).map(([{ baseOffset }]) => baseOffset)
   })
   assert.deepEqual(found, ['2', '3'])

@@ -133,6 +133,8 @@ for (const [what, brokers, change, later, killed = []] of /** @type {const} */ (
   test(`a transaction is never served as committed if its abort marker ${what}`, async (t) => {
     t.mock.method(console, 'warn', () => {})
     const options = optionsOf(t, brokers)
+    // After a crash, the index would repair the marker from its copy. It gets none of a write after an unflushed one.
+    if (killed.length > 0) Object.assign(options.config, { 'log.flush.interval.messages': 1000 })
     let cluster = await open(t, options)
     await transact(cluster, 'commit', 'first')
     await transact(cluster, 'abort', 'cancelled', 'cancelled too')
