@@ -6,7 +6,7 @@ export const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.Standar
 export const ANONYMOUS = 'ANONYMOUS'
 /** The key among the given configs that says why an authorizer could not enforce them. Only Node takes such configs. */
 export const UNENFORCED_RULES = Symbol.for('tabmq.unenforcedRules')
-/** The option of `createCluster` with which the brokers run without their authorizer. It stays in the stored settings. */
+/** The option of `createCluster` with which the brokers run without their authorizer, which stays stored. */
 export const SKIPS_AUTHORIZER = Symbol.for('tabmq.skipsAuthorizer')
 
 /** @typedef {Record<string, unknown> | undefined} Config by Kafka's names */
