@@ -1,6 +1,6 @@
 // Builds a release from the history, once, and prints its folder: `node scripts/build-release.mjs COMMIT`.
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -19,6 +19,10 @@ if (!existsSync(join(folder, 'ready'))) {
   mkdirSync(folder, { recursive: true })
   const sources = execFileSync('git', ['archive', commit], { cwd: root, maxBuffer: Infinity })
   execFileSync('tar', ['-xf', '-'], { cwd: folder, input: sources })
+  // 0.3.0 saves a few bytes with two options that the LLVM of today's Rust refuses.
+  const wasmScript = join(folder, 'scripts/build-wasm.sh')
+  if (existsSync(wasmScript))
+    writeFileSync(wasmScript, readFileSync(wasmScript, 'utf8').replace(',enable-pre=false,enable-load-pre=false', ''))
   // Whatever Cargo's config says, because a release's scripts look for its outputs there.
   const target = join(folder, 'target')
   const cargoFolders = { CARGO_TARGET_DIR: target, CARGO_BUILD_BUILD_DIR: target, TABMQ_TARGET_DIR: target }

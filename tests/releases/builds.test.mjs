@@ -6,8 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
 import { Peer } from '../support/amqp1/peer.mjs'
 import { showMessage } from '../support/amqp1/values.mjs'
-import { checkDataOfVersion3, fillAsVersion3, withChannel } from '../support/versions.mjs'
-import { scratch } from '../support/folders.mjs'
+import { contentsOf, scratch } from '../support/folders.mjs'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { defer } from '../support/defer.mjs'
 import { open } from '../support/node.mjs'
@@ -181,30 +180,37 @@ test('the devtools and the queues refuse a cluster of the last release', async (
   assert.match(messages[1], /amqp\.js has another version of tabmq/)
 })
 
-test('0.5.0 refuses a message that AMQP 1.0 has modified, and leaves it as it is', async (t) => {
-  const dataDir = scratch(t)
-  async function withBuild(dist, work) {
-    const load = (name) => import(pathToFileURL(`${dist}/sdk/${name}`).href)
-    const cluster = await (await load('node.js')).createCluster({ brokers: 1, dataDir })
-    const definitions = { queues: [{ name: 'q', vhost: '/', durable: true, arguments: { 'x-queue-type': 'quorum' } }] }
-    try {
-      await (await load('amqp.node.js')).openQueues(cluster, { definitions })
-      const peer = new Peer((await cluster.listen({ port: 0, amqpPort: 0 })).amqpUrl)
-      defer(t, () => peer.socket.destroy())
-      await peer.logIn()
-      await peer.open({ container: 'test' })
-      await work(peer, await peer.receiver('/queues/q'))
-      await peer.close()
-    } finally {
-      await cluster.close()
-    }
+const queuesOf = async (dist, ...given) =>
+  (await import(pathToFileURL(`${dist}/sdk/amqp.node.js`).href)).openQueues(...given)
+
+test('0.5.0 refuses a journal with a message that AMQP 1.0 has modified, and leaves it as it is', async (t) => {
+  const released = buildOf('75605cbf')
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const definitions = { queues: [{ name: 'q', vhost: '/', durable: true, arguments: { 'x-queue-type': 'quorum' } }] }
+  const queues = await queuesOf(fromRoot('dist'), cluster, { definitions })
+  const addresses = await cluster.listen({ port: 0, amqpPort: 0 })
+  async function withLink(work) {
+    const peer = new Peer(addresses.amqpUrl)
+    defer(t, () => peer.socket.destroy())
+    await peer.logIn()
+    await peer.open({ container: 'test' })
+    await work(peer, await peer.receiver('/queues/q'))
+    await peer.close()
   }
-  await withBuild(fromRoot('dist'), async (peer, link) => {
-    assert.equal(await (await peer.sender('/queues/q')).send({ header: { durable: true }, data: 'x' }), 'accepted')
+
+  await withLink(async (peer, link) => {
+    const sender = await peer.sender('/queues/q')
+    const send = async (data) => assert.equal(await sender.send({ header: { durable: true }, data }), 'accepted')
+    await send('x')
     link.settle(await link.take(), 'modified', { failed: true, annotations: { 'x-opt-why': 'busy' } })
+    // Once this one is stored, so is the change before it.
+    await send('y')
   })
-  await assert.rejects(withBuild(buildOf('75605cbf'), assert.fail), /this tabmq does not know; use a newer one/)
-  await withBuild(fromRoot('dist'), async (_, link) =>
+  await assert.rejects(queuesOf(released, { journal: String(addresses) }), /this tabmq does not know; use a newer one/)
+
+  await queues.kill()
+  await queues.start()
+  await withLink(async (_, link) =>
     assert.match(showMessage((await link.take())[0].bytes), /deliveryCount=1.*:x-opt-why="busy".*data:b"x"/),
   )
 })
@@ -212,8 +218,7 @@ test('0.5.0 refuses a message that AMQP 1.0 has modified, and leaves it as it is
 test('0.8.0 refuses a journal in Kafka once it has a topic permission, and leaves it as it is', async (t) => {
   const journal = String(await (await open(t, { brokers: 1, config: {} })).listen({ port: 0 }))
   async function withBuild(dist, method, path, body = undefined) {
-    const { openQueues } = await import(pathToFileURL(`${dist}/sdk/amqp.node.js`).href)
-    const queues = await openQueues({ journal })
+    const queues = await queuesOf(dist, { journal })
     return queues.api(method, `/api/${path}`, body).finally(() => queues.close())
   }
   const released = buildOf('778bca7c')
@@ -226,16 +231,14 @@ test('0.8.0 refuses a journal in Kafka once it has a topic permission, and leave
   assert.deepEqual((await withBuild(fromRoot('dist'), 'GET', 'topic-permissions')).body, [rule])
 })
 
-test('1dd14190 opens a data folder with what only Kafka 3 and RabbitMQ 3 accept', async (t) => {
+test("the last release refuses this build's data folder, and leaves it as it is", async (t) => {
   const dataDir = scratch(t)
-  const today = await open(t, { dataDir, brokers: 1, config: {}, kafkaVersion: '3', rabbitmqVersion: '3' })
-  await fillAsVersion3(today)
-  await today.close()
+  await (await open(t, { dataDir, brokers: 1, config: {}, topics: ['orders'] })).close()
+  const stored = contentsOf(dataDir)
 
-  const { createCluster } = await import(pathToFileURL(`${buildOf('1dd14190')}/sdk/node.js`).href)
-  const released = await createCluster({ dataDir })
-  defer(t, () => released.close())
-  await withChannel(released, (channel) => checkDataOfVersion3(released, channel))
+  const { createCluster } = await import(pathToFileURL(`${buildOf(LAST)}/sdk/node.js`).href)
+  await assert.rejects(createCluster({ dataDir }), /needs a newer version of tabmq/)
+  assert.deepEqual(contentsOf(dataDir), stored)
 })
 
 test('the demo runs in the tab that takes the playground over', async (t) => {
