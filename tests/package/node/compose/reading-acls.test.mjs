@@ -169,7 +169,7 @@ test('a command that is not applied keeps the ports closed if it would take a ri
     [guarded('--deny-principal User:b --topic t'), /of init .*\(--deny-principal User:b --topic t\): .* gets there$/],
     [guarded('--deny-p User:b --topic t'), /--deny-principal User:b/],
     [`${ADD} --deny-principal User:$(whoami) --topic t`, /User:… .* would tell a value$/],
-    [`${ADD.replace('--add', '--remove')} ${allow}`, /it removes ACLs$/],
+    [`${ADD.replace('--add', '--remove')} ${allow}`, /that removes ACLs .*: it only adds them$/],
     ['rpk security acl create --deny-role r --topic t --operation read', /a role's$/],
     [guarded('--allow-principal User:b --topic u'), /ends allow.everyone.if.no.acl.found .*--topic u/, lax],
   ])) {
@@ -177,7 +177,7 @@ test('a command that is not applied keeps the ports closed if it would take a ri
     // A data folder must not keep the grants without their limits.
     assert.equal(acls, '', script)
     assert.match(String(unenforced), cause)
-    assert.doesNotMatch(`${unenforced}${warnings}`, /hunter2/)
+    assert.doesNotMatch(`${unenforced}${warnings}`, /hunter2|ignored these commands/)
   }
 
   // With a mistake, the denial would be missing in Docker too.

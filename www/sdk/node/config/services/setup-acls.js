@@ -43,11 +43,11 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
 
   for (const service of services.filter((one) => !foreign.includes(one))) {
     const certain = new Set(service.commands.map(String))
-    const calls = [...service.commands, ...service.inCases].flatMap(callsIn)
+    const calls = callsOf(service)
     for (const { words, flags, unread, mistake, slip, aclsOf } of calls) {
       if (isForeign(words)) continue
       try {
-        if (flags.has('remove')) throw new Unsupported('it removes ACLs')
+        if (flags.has('remove')) throw new Unsupported('it only adds them')
         if (!certain.has(String(words))) throw new Unsupported("tabmq can't tell whether the script gets there")
         if (unread) throw new Unsupported(unread)
         if (mistake) throw new Error(mistake)
@@ -61,6 +61,7 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
       } catch (error) {
         const limit = limitIn(words, flags, allowsEveryone)
         if (limit && error instanceof Unsupported) {
+          for (const call of services.flatMap(callsOf)) setup.mark(call.words, 'none')
           const command = `a command of ${service.name} that ${limit} (${textOf(flags)})`
           return { acls: [], unenforced: `tabmq can't apply ${command}: ${error.message}` }
         }
@@ -106,7 +107,8 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
  */
 function limitIn(words, flags, allowsEveryone) {
   const denies = flags.has('deny-principal') || words.some((word) => word.startsWith('--deny-'))
-  if (denies || flags.has('remove')) return 'takes a right away'
+  if (flags.has('remove')) return 'removes ACLs'
+  if (denies) return 'takes a right away'
   return allowsEveryone ? 'ends allow.everyone.if.no.acl.found for its resources' : undefined
 }
 
@@ -131,6 +133,9 @@ function brokenCommands(commands) {
     else groups.push([words])
   return groups.filter((lines) => lines.length > 1).map((lines) => lines.flat())
 }
+
+/** @param {Service} service */
+const callsOf = ({ commands, inCases }) => [...commands, ...inCases].flatMap(callsIn)
 
 /** @param {string[]} words */
 function callsIn(words) {
