@@ -169,7 +169,10 @@ test('a command that is not applied keeps the ports closed if it would take a ri
     [guarded('--deny-principal User:b --topic t'), /of init .*\(--deny-principal User:b --topic t\): .* gets there$/],
     [guarded('--deny-p User:b --topic t'), /--deny-principal User:b/],
     [`${ADD} --deny-principal User:$(whoami) --topic t`, /User:… .* would tell a value$/],
-    [`${ADD.replace('--add', '--remove')} ${allow}`, /that removes ACLs .*: it only adds them$/],
+    [`${ADD.replace('--add', '--remove')} ${allow}`, /that removes ACLs .*: tabmq only adds them$/],
+    [`${ADD} --deny-principal User:b --topic t --operation Raed`, /no operation 'Raed'/],
+    [`${ADD} --deny-principle User:b --topic t`, /unknown or ambiguous flag$/],
+    ['$(cat /command) --deny-principal User:b --topic t', /all its flags$/],
     ['rpk security acl create --deny-role r --topic t --operation read', /a role's$/],
     [guarded('--allow-principal User:b --topic u'), /ends allow.everyone.if.no.acl.found .*--topic u/, lax],
   ])) {
@@ -180,8 +183,8 @@ test('a command that is not applied keeps the ports closed if it would take a ri
     assert.doesNotMatch(`${unenforced}${warnings}`, /hunter2|ignored these commands/)
   }
 
-  // With a mistake, the denial would be missing in Docker too.
-  const mistaken = `${ADD} --deny-principal User:b --topic t --operation Raed`
+  const mistaken = `${ADD} --allow-principal User:b --topic t --operation Raed`
+  assert.equal(withScript(t, mistaken, lax).unenforced, undefined)
   for (const script of [guarded('--allow-principal User:b --topic u'), mistaken, '/scripts/acls.sh']) {
     const { acls, unenforced, warnings } = withScript(t, `${ADD} ${allow}\n${script}`)
     assert.deepEqual([acls, unenforced], ['+User:a All Topic:t', undefined])

@@ -54,7 +54,8 @@ export function kafkaAclsFlags(words) {
     const [name, other] = FLAGS.includes(given) ? [given] : FLAGS.filter((flag) => flag.startsWith(given))
     previous = other ? '' : (name ?? '')
     if (!name || other) {
-      call.mistake ??= 'it has an unknown or ambiguous flag'
+      // Another version of the tool may accept it.
+      call.unread ??= 'it has an unknown or ambiguous flag'
       continue
     }
     const values = flags.get(name) ?? []
@@ -67,6 +68,7 @@ export function kafkaAclsFlags(words) {
   }
 
   for (const name of CONNECTION) flags.delete(name)
+  if (named < 0 && !flags.has('add')) call.unread ??= 'only running the script would tell all its flags'
   const hasWrongDash = words.slice(named + 1).some((word) => WRONG_DASH.test(word))
   if (!['add', 'remove', 'list'].some((action) => flags.has(action)) && (flags.size > 0 || hasWrongDash))
     call.mistake ??= hasWrongDash ? HAS_WRONG_DASH : 'it has no action, such as --add'

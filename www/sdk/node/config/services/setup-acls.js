@@ -47,7 +47,7 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
     for (const { words, flags, unread, mistake, slip, aclsOf } of calls) {
       if (isForeign(words)) continue
       try {
-        if (flags.has('remove')) throw new Unsupported('it only adds them')
+        if (flags.has('remove')) throw new Unsupported('tabmq only adds them')
         if (!certain.has(String(words))) throw new Unsupported("tabmq can't tell whether the script gets there")
         if (unread) throw new Unsupported(unread)
         if (mistake) throw new Error(mistake)
@@ -59,14 +59,15 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
         marks.push([words, slip ? 'some' : 'all'])
         if (slip) skipped.add(slipWarning(service, slip, `It adds only these ACLs: ${textOf(flags)}`))
       } catch (error) {
-        const limit = limitIn(words, flags, allowsEveryone)
-        if (limit && error instanceof Unsupported) {
+        // A mistake in a denial counts too: in Docker it may end the script before the grants that follow.
+        const limit = limitIn(words, flags, allowsEveryone && error instanceof Unsupported)
+        if (limit) {
           for (const call of services.flatMap(callsOf)) setup.mark(call.words, 'none')
           const command = `a command of ${service.name} that ${limit} (${textOf(flags)})`
           return { acls: [], unenforced: `tabmq can't apply ${command}: ${error.message}` }
         }
         // A flag that tabmq can't read may be a denial.
-        const risk = unread ? `${MORE_RIGHTS}. ` : limit || mistake ? `${WIDENS} than intended. ` : ''
+        const risk = unread ? `${MORE_RIGHTS}. ` : allowsEveryone || mistake ? `${WIDENS} than intended. ` : ''
         skipped.add(
           `ignored a command of ${service.name}, because ${error.message}. ${risk}These ACLs may be missing: ${textOf(flags)}`,
         )
