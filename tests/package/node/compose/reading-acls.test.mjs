@@ -173,6 +173,9 @@ test('a command that is not applied keeps the ports closed if it would take a ri
     [`${ADD} --deny-principal User:b --topic t --operation Raed`, /no operation 'Raed'/],
     [`${ADD} --deny-principle User:b --topic t`, /unknown or ambiguous flag$/],
     ['$(cat /command) --deny-principal User:b --topic t', /all its flags$/],
+    [`${ADD} --deny User:b --topic t`, /unknown or ambiguous flag$/],
+    [`${ADD} --topic t\n--deny-principal User:b`, /should end in a backslash/],
+    ['$(cat /tool) --bootstrap-server k:9092 --remove --topic t', /that removes ACLs/],
     ['rpk security acl create --deny-role r --topic t --operation read', /a role's$/],
     [guarded('--allow-principal User:b --topic u'), /ends allow.everyone.if.no.acl.found .*--topic u/, lax],
   ])) {

@@ -33,7 +33,9 @@ const HAS_WRONG_DASH = 'a flag starts with a dash in place of --'
  */
 export function kafkaAclsFlags(words) {
   const named = words.findIndex((word) => TOOL.test(word))
-  const isHidden = words[0].includes(UNKNOWN) && words.some((word) => /^--(allow|deny)-principal\b/.test(word))
+  const has = (/** @type {RegExp} */ flag) => words.some((word) => flag.test(word))
+  const isForAcls = has(/^--(allow|deny)-principal\b/) || (has(/^--remove$/) && has(/^--bootstrap-/))
+  const isHidden = words[0].includes(UNKNOWN) && isForAcls
   if (named < 0 && !isHidden) return undefined
 
   /** @type {AclFlags} */

@@ -41,6 +41,18 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
     words.some((word) => word.split(/[=,]/).some((part) => foreignHosts.has(/^(.*):\d+$/.exec(part)?.[1] ?? '')))
   let total = 0
 
+  /**
+   * @param {Service} service
+   * @param {string} limit
+   * @param {AclFlags['flags']} flags
+   * @param {string} cause
+   */
+  function refusal({ name }, limit, flags, cause) {
+    for (const { words } of services.flatMap(callsOf)) setup.mark(words, 'none')
+    const command = `a command of ${name} that ${limit} (${textOf(flags)})`
+    return { acls: [], unenforced: `tabmq can't apply ${command}: ${cause}` }
+  }
+
   for (const service of services.filter((one) => !foreign.includes(one))) {
     const certain = new Set(service.commands.map(String))
     const calls = callsOf(service)
@@ -61,11 +73,7 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
       } catch (error) {
         // A mistake in a denial counts too: in Docker it may end the script before the grants that follow.
         const limit = limitIn(words, flags, allowsEveryone && error instanceof Unsupported)
-        if (limit) {
-          for (const call of services.flatMap(callsOf)) setup.mark(call.words, 'none')
-          const command = `a command of ${service.name} that ${limit} (${textOf(flags)})`
-          return { acls: [], unenforced: `tabmq can't apply ${command}: ${error.message}` }
-        }
+        if (limit) return refusal(service, limit, flags, error.message)
         // A flag that tabmq can't read may be a denial.
         const risk = unread ? `${MORE_RIGHTS}. ` : allowsEveryone || mistake ? `${WIDENS} than intended. ` : ''
         skipped.add(
@@ -77,7 +85,10 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
 
     for (const { words, flags } of [service.commands, service.inCases].flatMap(brokenCommands).flatMap(callsIn)) {
       const slip = 'a line starts with a flag, so the one before it should end in a backslash, with no space after it'
-      if (!isForeign(words)) skipped.add(slipWarning(service, slip, `These ACLs may be missing: ${textOf(flags)}`))
+      if (isForeign(words)) continue
+      const limit = limitIn(words, flags, false)
+      if (limit) return refusal(service, limit, flags, slip)
+      skipped.add(slipWarning(service, slip, `These ACLs may be missing: ${textOf(flags)}`))
     }
 
     const unread = unreadScriptsOf(service, calls.length > 0)
@@ -107,7 +118,7 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
  * @param {boolean} allowsEveryone
  */
 function limitIn(words, flags, allowsEveryone) {
-  const denies = flags.has('deny-principal') || words.some((word) => word.startsWith('--deny-'))
+  const denies = flags.has('deny-principal') || words.some((word) => word.startsWith('--deny'))
   if (flags.has('remove')) return 'removes ACLs'
   if (denies) return 'takes a right away'
   return allowsEveryone ? 'ends allow.everyone.if.no.acl.found for its resources' : undefined
