@@ -5,7 +5,7 @@ import { coded } from './coded.js'
  * The `version` of package.json. Tabs, workers, separate bundles and a page that joins Node work together only if they
  * have the same one, so the messages between them can change in any release.
  */
-export const PACKAGE_VERSION = '0.9.0'
+export const PACKAGE_VERSION = '0.10.0'
 
 /** The version of a broker's IndexedDB database, as in src/hosts/web/indexed_db/migrations.rs. */
 export const DATABASE_VERSION = 11
