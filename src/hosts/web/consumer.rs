@@ -317,11 +317,13 @@ pub(super) fn event_object(event: &ConsumerEvent) -> (&'static str, JsValue) {
             set(&payload, "generationId", &generation.0.into());
             set(&payload, "protocol", &protocol.into());
             set(&payload, "members", &members.collect::<Array>());
-            let topics: Array = topics
-                .iter()
-                .map(|topic| JsValue::from_str(topic.as_str()))
-                .collect();
-            set(&payload, "topics", &topics);
+            let (names, counts) = (Array::new(), Array::new());
+            for (topic, count) in &topics {
+                names.push(&topic.as_str().into());
+                counts.push(&(*count).into());
+            }
+            set(&payload, "topics", &names);
+            set(&payload, "partitionCounts", &counts);
             ("assign", payload.into())
         }
         ConsumerEvent::Heartbeat => ("heartbeat", payload.into()),

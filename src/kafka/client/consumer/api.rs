@@ -178,8 +178,9 @@ pub enum ConsumerEvent {
         protocol: String,
         /// Each member's id, with the data that its assignor sent when it joined.
         members: Vec<(String, Bytes)>,
-        /// The topics that any member is subscribed to.
-        topics: Vec<TopicName>,
+        /// The topics that any member is subscribed to, each with the number of partitions that
+        /// the assignment must cover. The leader joins again only when a topic has more.
+        topics: Vec<(TopicName, i32)>,
     },
     /// The coordinator answered a heartbeat.
     Heartbeat,

@@ -550,7 +550,10 @@ impl Classic {
                     return;
                 }
                 let assignor = self.assignor.clone();
-                let topics = counts.keys().cloned().collect();
+                let topics = counts
+                    .iter()
+                    .map(|(topic, count)| (topic.clone(), *count))
+                    .collect();
                 self.events.push_back(Event::Assign {
                     generation,
                     assignor,
