@@ -66,7 +66,7 @@ test('the samples of the READMEs, the quick start and jobs pass strict TypeScrip
   assert.equal(samples.length, 5)
   // The last sample configures a plugin. tests/package/bundlers/react.test.mjs checks the React recipe.
   const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
-  for (const code of [add + progress + retry + lend, worker])
+  for (const code of [`declare const user: { id: string }\n${add}${progress}${retry}${lend}`, worker])
     samples.push(code.replaceAll('openJobs(', 'openJobs<{ album?: number; file: File }>('))
   const files = Object.fromEntries(samples.map((code, index) => [`sample-${index}.ts`, code]))
   const paths = {
@@ -159,7 +159,8 @@ test('the outbox sends an order, and sends it again after the server has refused
 test('a job is uploaded after a retry, and so is the thumbnail that a Web Worker makes', LIMIT, async (t) => {
   // tests/package/bundlers/photos.test.mjs builds with the last sample's settings.
   const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
-  const main = `let status = 500
+  const main = `const user = { id: 'ann' }
+    let status = 500
     const contentOf = (file) =>
       file.type ? createImageBitmap(file).then(({ width, height }) => width + 'x' + height) : file.text()
     const fetch = async (url, { body }) => (console.log(status, await contentOf(body)), new Response('', { status }))

@@ -21,7 +21,7 @@ const FILES = {
   'main.jsx': `import { StrictMode } from 'react'
     import { createRoot } from 'react-dom/client'
     import Uploads from './Uploads.tsx'
-    createRoot(document.querySelector('main')).render(<StrictMode><Uploads /></StrictMode>)`,
+    createRoot(document.querySelector('main')).render(<StrictMode><Uploads user={{ id: "ann" }} /></StrictMode>)`,
   'vite.config.js': "import react from '@vitejs/plugin-react'\nexport default { plugins: [react()] }",
   'tsconfig.json': JSON.stringify({
     extends: fromRoot('tests/package/types/tsconfig.json'),
@@ -101,7 +101,7 @@ test('a reload never shows a queue as empty, and a hot reload replaces only the 
   assert.match(texts, /Loading…/)
   assert.doesNotMatch(texts, /Nothing to upload/)
 
-  await page.evaluate(() => void (globalThis.firstUploads = globalThis.openedUploads))
+  await page.evaluate(() => void (globalThis.firstUploads = globalThis.openedUploads.ann))
   await writeFile(join(cwd, 'Uploads.tsx'), RECIPE.replace('/photos/', '/edited/').replace('Try again', 'Go on'))
   await shows(page, `Go on${row}`)
   await choose(page, 'a.jpg', 'b.jpg', 'c.jpg')
@@ -110,7 +110,10 @@ test('a reload never shows a queue as empty, and a hot reload replaces only the 
   await page.getByRole('button', { name: 'Go on' }).click()
   await shows(page, 'Nothing to upload')
   assert.deepEqual(accepted, Array(4).fill('edited'))
-  assert.ok(await page.evaluate(() => globalThis.firstUploads === globalThis.openedUploads), 'the cluster is the same')
+  assert.ok(
+    await page.evaluate(() => globalThis.firstUploads === globalThis.openedUploads.ann),
+    'the cluster is the same',
+  )
 })
 
 test('files that are being saved are shown, and leaving the page asks first', OPTIONS, async (t) => {
