@@ -37,6 +37,7 @@ impl Worker {
             create_topics: false,
             // Locks are not renewed, so that a slow worker loses its record, as with Java's client.
             extends_locks: false,
+            is_end_uncounted: false,
         });
 
         let mut kafka_client = KafkaClient::new(spec.client.clone(), consumer);

@@ -45,6 +45,7 @@ impl ShareConsumerHost {
             fetch_wait: field(config, "maxWaitMs")?,
             create_topics: field(config, "createTopics")?,
             extends_locks: field(config, "extendsLocks")?,
+            is_end_uncounted: true,
         };
         let engine = Engine::new(ShareConsumer::new(options), connect, move |notification| {
             if let Notification::Event(event) = notification {
@@ -113,7 +114,8 @@ impl ShareConsumerHost {
         self.engine.machine.borrow().is_locked(delivery as u64)
     }
 
-    /// The handler has finished a record. `outcome`: 1 accepts it, 2 releases it, 3 rejects it.
+    /// The handler has finished a record. `outcome`: 1 accepts it, 2 releases it, 3 rejects it,
+    /// and 5 releases it without using up a delivery.
     pub fn finish(&self, delivery: f64, outcome: u8) {
         let outcome = outcome_of(outcome);
         self.engine.call_coalesced(ShareCall::Finish {
@@ -173,6 +175,7 @@ fn outcome_of(number: u8) -> Outcome {
         1 => Outcome::Accept,
         3 => Outcome::Reject,
         4 => Outcome::Renew,
+        5 => Outcome::ReleaseUncounted,
         _ => Outcome::Release,
     }
 }

@@ -59,7 +59,7 @@ use internal_requests::InternalRequest;
 use offsets::OffsetsJob;
 use partition::{Acquired, SharePartition};
 use schedule::{Schedule, SessionKey, Task};
-use sessions::Sessions;
+use sessions::{Gone, Sessions};
 
 pub use context::{Conn, Context, MissingTopic, Requester};
 pub use key::share_key;
@@ -76,8 +76,7 @@ pub struct Shares {
     waiting: SortedMap<ReplyToken, PendingRequest>,
     internal_requests: SortedMap<RequestId, InternalRequest>,
     jobs: SortedMap<ReplyToken, OffsetsJob>,
-    /// Members that are gone but may still have records.
-    gone: Vec<SessionKey>,
+    gone: Vec<Gone>,
     schedule: Schedule,
     /// The bytes in the caches of all partitions.
     cached_bytes: usize,
@@ -248,12 +247,17 @@ impl Shares {
 
     /// Takes back the records of members that are gone.
     fn release_gone(&mut self) {
-        for (group, member) in std::mem::take(&mut self.gone) {
+        for Gone { key, is_uncounted } in std::mem::take(&mut self.gone) {
+            let (group, member) = key;
             self.change_group(&group, &|shared, _| {
                 let Some(records) = &mut shared.records else {
                     return false;
                 };
-                records.release(&member, &shared.config);
+                if is_uncounted {
+                    records.release_uncounted(&member);
+                } else {
+                    records.release(&member, &shared.config);
+                }
                 records.has_unreported_changes()
             });
         }

@@ -63,6 +63,7 @@ macro_rules! acks {
                         first: batch.first_offset,
                         last: batch.last_offset,
                         types: batch.acknowledge_types.clone(),
+                        is_uncounted: batch.is_uncounted,
                     });
                     (log, acks.collect())
                 })
@@ -295,6 +296,9 @@ impl Shares {
                 .fetch(&mut self.schedule, &session, epoch, conn, added, &forgotten)
         };
         let first_partition = first_partition.map_err(|error| (error, String::new()))?;
+        if let Some(session) = self.sessions.get_mut(&session) {
+            session.is_end_uncounted = request.is_end_uncounted;
+        }
 
         let results = self.acknowledge_all(cx, requester, &session, acks, request.is_renew_ack);
         let bytes_max = (request.max_bytes.max(0) as usize).min(RESPONSE_BYTES_MAX);
@@ -384,8 +388,9 @@ impl Shares {
         };
         cx.turn.fx.reply(token, response);
 
-        if waiting.closes && self.sessions.close(&mut self.schedule, &waiting.session) {
-            self.gone.push(waiting.session);
+        if waiting.closes {
+            self.gone
+                .extend(self.sessions.close(&mut self.schedule, &waiting.session));
         }
     }
 }
@@ -556,6 +561,7 @@ mod tests {
                 first: *first,
                 last: *last,
                 types: types.to_vec(),
+                is_uncounted: false,
             };
             is_valid(
                 &batches.iter().map(ack).collect::<Vec<_>>(),

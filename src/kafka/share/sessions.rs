@@ -34,6 +34,16 @@ pub(super) struct Session {
     /// The number of its fetches so far.
     fetches: usize,
     conn: Option<Conn>,
+    /// True if its end costs the member's records no delivery.
+    pub(super) is_end_uncounted: bool,
+}
+
+/// A member whose session has ended, and which may still have records.
+#[derive(Debug, Clone)]
+pub(super) struct Gone {
+    pub(super) key: SessionKey,
+    /// True if its records lose no delivery.
+    pub(super) is_uncounted: bool,
 }
 
 /// The sessions of this broker. They report each change of their partitions to the `Schedule`.
@@ -119,30 +129,30 @@ impl Sessions {
         Ok(session)
     }
 
-    /// Closes a session. False if there was none.
-    pub(super) fn close(&mut self, schedule: &mut Schedule, key: &SessionKey) -> bool {
-        let Some(session) = self.open.remove(key) else {
-            return false;
-        };
+    /// Closes a session, if there is one.
+    pub(super) fn close(&mut self, schedule: &mut Schedule, key: &SessionKey) -> Option<Gone> {
+        let session = self.open.remove(key)?;
         let member = Rc::new(key.clone());
         session
             .partitions
             .iter()
             .for_each(|log| schedule.set_fetched(&member, *log, false));
-        true
+        Some(Gone {
+            key: key.clone(),
+            is_uncounted: session.is_end_uncounted,
+        })
     }
 
     /// Closes the sessions of a connection.
-    pub(super) fn disconnected(&mut self, schedule: &mut Schedule, conn: Conn) -> Vec<SessionKey> {
+    pub(super) fn disconnected(&mut self, schedule: &mut Schedule, conn: Conn) -> Vec<Gone> {
         let of_conn = self
             .open
             .iter()
             .filter(|(_, session)| session.conn == Some(conn));
         let keys: Vec<SessionKey> = of_conn.map(|(key, _)| key.clone()).collect();
-        for key in &keys {
-            self.close(schedule, key);
-        }
-        keys
+        keys.iter()
+            .filter_map(|key| self.close(schedule, key))
+            .collect()
     }
 }
 
@@ -195,6 +205,6 @@ mod tests {
         );
         assert!(schedule.is_fetched("g", log(2)) && !schedule.is_fetched("g", log(0)));
         assert_eq!(sessions.disconnected(schedule, Conn(1)).len(), 1);
-        assert!(!sessions.close(schedule, &key) && !schedule.is_fetched("g", log(2)));
+        assert!(sessions.close(schedule, &key).is_none() && !schedule.is_fetched("g", log(2)));
     }
 }

@@ -148,6 +148,7 @@ fn a_share_consumer_works_off_many_partitions_in_linear_time() {
             fetch_wait: Duration::from_millis(500),
             create_topics: false,
             extends_locks: true,
+            is_end_uncounted: false,
         }));
         backlog.answer(&member, ShareCall::Subscribe(topics()));
         backlog.answer(&member, ShareCall::Start);

@@ -165,6 +165,7 @@ impl Workers {
             fetch_wait: Duration::from_millis(300),
             create_topics: false,
             extends_locks: renews_locks,
+            is_end_uncounted: false,
         };
 
         let handle = clients.add(ShareConsumer::new(options));

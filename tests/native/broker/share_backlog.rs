@@ -179,6 +179,7 @@ impl Run {
             fetch_wait: ms(500),
             create_topics: false,
             extends_locks: true,
+            is_end_uncounted: false,
         }));
         member.call(
             &mut self.bench.world,

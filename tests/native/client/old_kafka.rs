@@ -40,6 +40,7 @@ fn worker() -> ShareConsumer {
         fetch_wait: ms(500),
         create_topics: false,
         extends_locks: true,
+        is_end_uncounted: false,
     })
 }
 

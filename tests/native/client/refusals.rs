@@ -260,6 +260,7 @@ fn share_consumer() -> Program {
             fetch_wait: ms(100),
             create_topics: false,
             extends_locks: true,
+            is_end_uncounted: false,
         };
         run.with(ShareConsumer::new(options), |rig, client| {
             rig.answer(

@@ -36,6 +36,7 @@ impl Worker {
             fetch_wait: ms(500),
             create_topics: false,
             extends_locks: true,
+            is_end_uncounted: false,
         };
         let consumer = rig.clients.add(ShareConsumer::new(options));
         let world = &mut rig.bench.world;

@@ -459,6 +459,7 @@ fn the_first_share_consumer_joins_reads_acknowledges_and_leaves() {
             fetch_wait: ms(500),
             create_topics: true,
             extends_locks: true,
+            is_end_uncounted: false,
         }));
         cluster.call(&worker, ShareCall::Subscribe(vec![TOPIC.into()]));
         cluster.call(&worker, ShareCall::Start);

@@ -28,6 +28,9 @@ pub struct ShareOptions {
     /// True if the consumer extends the locks of the records that the host has. Otherwise the host
     /// does it.
     pub extends_locks: bool,
+    /// True if the end of this member, however it comes, is to cost its records no delivery. Only
+    /// tabmq's brokers can do that.
+    pub is_end_uncounted: bool,
 }
 
 /// What becomes of a record that the host has finished, by its number in the protocol.
@@ -41,6 +44,9 @@ pub enum Outcome {
     Reject = 3,
     /// The host is not finished yet: its lock is extended.
     Renew = 4,
+    /// Like `Release`, but tabmq's brokers do not count this delivery. It is sent as a release with
+    /// a tagged field.
+    ReleaseUncounted = 5,
 }
 
 /// A call to a share consumer.

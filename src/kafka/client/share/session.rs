@@ -51,6 +51,7 @@ const LINGER: Duration = Duration::from_millis(50);
 /// The protocol's types of acknowledgements, besides those in `Outcome`.
 pub(super) const GAP: i8 = 0;
 pub(super) const RENEW: i8 = 4;
+const UNCOUNTED: i8 = Outcome::ReleaseUncounted as i8;
 
 /// The type of acknowledgement of each record.
 pub(super) type Acks = SortedMap<RecordKey, i8>;
@@ -101,13 +102,13 @@ impl Session {
     }
 
     /// Gives back records that the host has not seen.
-    pub(crate) fn release(&mut self, now: Instant, unread: &Unread) {
+    pub(crate) fn release(&mut self, now: Instant, unread: &Unread, outcome: Outcome) {
         for offset in unread.offsets() {
             let key = RecordKey {
                 partition: unread.partition,
                 offset,
             };
-            self.acknowledge(now, key, Outcome::Release as i8);
+            self.acknowledge(now, key, outcome as i8);
         }
     }
 
@@ -273,11 +274,12 @@ impl Session {
         }
 
         let partitions = partitions.into_iter().map(|((topic, index), batches)| {
-            let batches = batches.into_iter().map(|(first, last, types)| {
+            let batches = batches.into_iter().map(|batch| {
                 fetch::AcknowledgementBatch::default()
-                    .with_first_offset(first)
-                    .with_last_offset(last)
-                    .with_acknowledge_types(types)
+                    .with_first_offset(batch.first)
+                    .with_last_offset(batch.last)
+                    .with_acknowledge_types(batch.types)
+                    .with_is_uncounted(batch.is_uncounted)
             });
             let partition = fetch::FetchPartition::default()
                 .with_partition_index(index)
@@ -307,6 +309,7 @@ impl Session {
             .with_max_records(options.records_max)
             .with_batch_size(options.records_max)
             .with_share_acquire_mode(i8::from(options.strict_limit))
+            .with_is_end_uncounted(options.is_end_uncounted)
             .with_topics(topics.collect())
             .with_forgotten_topics_data(forgotten.collect());
         self.partitions = wanted.clone();
@@ -318,11 +321,12 @@ impl Session {
             acknowledgements(&self.acks)
                 .into_iter()
                 .map(|((topic, index), batches)| {
-                    let batches = batches.into_iter().map(|(first, last, types)| {
+                    let batches = batches.into_iter().map(|batch| {
                         acknowledge::AcknowledgementBatch::default()
-                            .with_first_offset(first)
-                            .with_last_offset(last)
-                            .with_acknowledge_types(types)
+                            .with_first_offset(batch.first)
+                            .with_last_offset(batch.last)
+                            .with_acknowledge_types(batch.types)
+                            .with_is_uncounted(batch.is_uncounted)
                     });
                     let partition = acknowledge::AcknowledgePartition::default()
                         .with_partition_index(index)
@@ -432,10 +436,18 @@ impl SessionTurn<'_> {
     }
 }
 
-/// Groups each partition's acknowledgements into batches of consecutive offsets. A batch has its
-/// first and last offset, and a type for each offset, or a single type if all have the same.
-fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> {
-    let mut partitions: SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> = SortedMap::new();
+/// The acknowledgements of consecutive offsets.
+struct AckBatch {
+    first: i64,
+    last: i64,
+    /// A type for each offset, or a single type if all have the same.
+    types: Vec<i8>,
+    is_uncounted: bool,
+}
+
+/// Groups each partition's acknowledgements into batches.
+fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<AckBatch>> {
+    let mut partitions: SortedMap<Partition, Vec<AckBatch>> = SortedMap::new();
     let mut acks = acks.iter().peekable();
     while let Some((
         &RecordKey {
@@ -447,19 +459,26 @@ fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<(i64, i64, Vec<i8>)
     {
         let mut last = first;
         let mut types = vec![*ack];
-        while let Some((_, ack)) =
-            acks.next_if(|(key, _)| key.partition == partition && key.offset == last + 1)
-        {
+        let is_uncounted = *ack == UNCOUNTED;
+        while let Some((_, ack)) = acks.next_if(|(key, ack)| {
+            key.partition == partition
+                && key.offset == last + 1
+                && (**ack == UNCOUNTED) == is_uncounted
+        }) {
             last += 1;
             types.push(*ack);
         }
-        if types.iter().all(|other| other == ack) {
+        if is_uncounted {
+            types = vec![Outcome::Release as i8];
+        } else if types.iter().all(|other| other == ack) {
             types.truncate(1);
         }
-        partitions
-            .entry(partition)
-            .or_default()
-            .push((first, last, types));
+        partitions.entry(partition).or_default().push(AckBatch {
+            first,
+            last,
+            types,
+            is_uncounted,
+        });
     }
     partitions
 }

@@ -56,6 +56,7 @@ impl Alone {
             fetch_wait: ms(500),
             create_topics: false,
             extends_locks: true,
+            is_end_uncounted: false,
         };
         let consumer = ShareConsumer::new(options);
         let mut alone = Self {

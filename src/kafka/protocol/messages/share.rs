@@ -87,6 +87,8 @@ message! { share_fetch_request::ShareFetchRequest, flexible 0+;
         [2+] is_renew_ack: bool;
         topics: Vec<FetchTopic>;
         forgotten_topics_data: Vec<ForgottenTopic>;
+        // Not in Kafka, which skips it: the end of this session costs its records no delivery.
+        [tag 10_000] is_end_uncounted: bool;
     }
     FetchTopic {
         topic_id: Uuid;
@@ -100,6 +102,8 @@ message! { share_fetch_request::ShareFetchRequest, flexible 0+;
         first_offset: i64;
         last_offset: i64;
         acknowledge_types: Vec<i8>;
+        // Not in Kafka, which skips it: these releases cost their records no delivery.
+        [tag 10_000] is_uncounted: bool;
     }
     ForgottenTopic {
         topic_id: Uuid;
@@ -167,6 +171,8 @@ message! { share_acknowledge_request::ShareAcknowledgeRequest, flexible 0+;
         first_offset: i64;
         last_offset: i64;
         acknowledge_types: Vec<i8>;
+        // Not in Kafka, which skips it: these releases cost their records no delivery.
+        [tag 10_000] is_uncounted: bool;
     }
 }
 

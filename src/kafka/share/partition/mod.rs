@@ -16,6 +16,9 @@
 //!
 //! An acknowledgement takes effect when the share coordinator has written it. Acquisitions are not
 //! written: after a change of the leader the records are delivered again.
+//!
+//! Kafka counts every delivery, so a member that stops often enough makes its group drop records.
+//! tabmq's own client can ask for a release that is not counted, which undoes the acquisition.
 
 use std::rc::Rc;
 
@@ -92,6 +95,15 @@ impl Record {
         self.state == State::Acquired && self.next.is_none()
     }
 
+    /// Makes a held record what it was before this delivery. That is also its written state.
+    fn undo_acquisition(&mut self) {
+        if self.is_held() {
+            self.state = State::Available;
+            self.deliveries -= 1;
+            self.holder = None;
+        }
+    }
+
     /// The state after its member has given it back.
     fn released(&self, config: &ShareGroupConfig) -> State {
         match self.deliveries
@@ -150,6 +162,8 @@ pub(super) struct Ack {
     pub(super) first: i64,
     pub(super) last: i64,
     pub(super) types: Vec<i8>,
+    /// True if its releases cost no delivery.
+    pub(super) is_uncounted: bool,
 }
 
 /// The delivery state of each record that a share group has begun to read in one partition.
@@ -541,6 +555,7 @@ impl SharePartition {
                             return;
                         }
                         ACCEPT => State::Acknowledged,
+                        RELEASE if ack.is_uncounted => return record.undo_acquisition(),
                         RELEASE if mutated(Mutation::ReleaseArchives) => State::Archived,
                         RELEASE => record.released(config),
                         REJECT if config.dead_letters => State::Rejected,
@@ -588,6 +603,17 @@ impl SharePartition {
     /// Takes back what a member has acquired and not acknowledged.
     pub(super) fn release(&mut self, member: &str, config: &ShareGroupConfig) {
         self.take_back(config, |holder, _| holder == member);
+    }
+
+    /// Like `release`, but the deliveries do not count.
+    pub(super) fn release_uncounted(&mut self, member: &str) {
+        for Run { record, .. } in &mut self.runs {
+            if matches!(&record.holder, Some((holder, _)) if **holder == *member) {
+                record.undo_acquisition();
+                self.is_reported = false;
+            }
+        }
+        self.advance();
     }
 
     /// Takes back what members have held for too long.

@@ -53,6 +53,7 @@ fn ack(
         first,
         last,
         types: vec![kind],
+        is_uncounted: false,
     };
     partition
         .acknowledge(Instant(0), member, &[ack], &config())
@@ -82,6 +83,34 @@ fn an_acknowledgement_is_refused_unless_the_member_has_all_of_the_records() {
     assert_eq!(ack(&mut partition, "a", 6, 7, ACCEPT), invalid);
     // What the group has finished before is finished.
     assert_eq!(ack(&mut partition, "a", 0, 4, ACCEPT), Ok(()));
+}
+
+#[test]
+fn an_uncounted_release_gives_back_one_delivery_of_the_member_and_no_more() {
+    let mut partition = SharePartition::new(0, &[], &config());
+    let first_delivery = |first, last| {
+        [Acquired {
+            first,
+            last,
+            deliveries: 1,
+        }]
+    };
+    take(&mut partition, "b", 1, &[(0, 2)]);
+    for _ in 0..config().deliveries_max + 1 {
+        let taken = take(&mut partition, "a", 2, &[(0, 2)]);
+        assert_eq!(taken, first_delivery(1, 2));
+        // The protocol lets two batches share an offset.
+        let twice = [1, 1].map(|offset| Ack {
+            first: offset,
+            last: offset,
+            types: vec![RELEASE],
+            is_uncounted: true,
+        });
+        let write = partition.acknowledge(Instant(0), "a", &twice, &config());
+        assert_eq!(write, Ok(None));
+        partition.release_uncounted("a");
+    }
+    assert_eq!(ack(&mut partition, "b", 0, 0, ACCEPT), Ok(()));
 }
 
 #[test]
@@ -139,6 +168,7 @@ fn a_late_acknowledgement_waits_until_the_end_of_its_record_is_written() {
         first: 0,
         last: 0,
         types: vec![ACCEPT],
+        is_uncounted: false,
     }];
     assert_eq!(
         partition.acknowledge(Instant(0), "a", &late, &config()),
@@ -193,6 +223,7 @@ fn a_record_is_dead_when_that_is_written_and_stays_so_until_it_is_archived() {
         first: 1,
         last: 1,
         types: vec![REJECT],
+        is_uncounted: false,
     };
     partition
         .acknowledge(Instant(1), "b", &[reject], &config)

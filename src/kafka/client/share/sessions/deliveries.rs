@@ -5,7 +5,7 @@ use crate::fetcher::{DECODED_BYTES_MAX, FetchedBatch, unreadable};
 use tabmq_base::time::Instant;
 
 use super::super::Out;
-use super::super::api::ShareBatch;
+use super::super::api::{Outcome, ShareBatch};
 use super::super::locks::{Lock, RecordKey};
 use super::super::session::GAP;
 use super::super::unread::Unread;
@@ -41,7 +41,7 @@ impl Sessions {
             let (parts, bytes) = match unread.read_on(&mut self.decoded) {
                 Ok(read) => read,
                 Err(error) => {
-                    session.release(now, &unread);
+                    session.release(now, &unread, Outcome::Release);
                     self.fail(now, partition, unreadable(&error), out);
                     continue;
                 }

@@ -219,15 +219,20 @@ impl Sessions {
     /// Releases the records that wait for the host. With `all`, it also releases those that the
     /// host has.
     pub(crate) fn release(&mut self, now: Instant, all: bool) {
+        let outcome = if self.options.is_end_uncounted {
+            Outcome::ReleaseUncounted
+        } else {
+            Outcome::Release
+        };
         self.waiting.clear();
         for session in self.sessions.values_mut() {
             let released = session.locks.iter().filter(|lock| all || !lock.with_host);
             let released: Vec<u64> = released.map(|lock| lock.delivery).collect();
             for delivery in released {
-                session.finish(now, delivery, Outcome::Release);
+                session.finish(now, delivery, outcome);
             }
             while let Some(unread) = session.unread.pop_front() {
-                session.release(now, &unread);
+                session.release(now, &unread, outcome);
             }
         }
     }
@@ -502,10 +507,9 @@ impl Sessions {
     fn not_acknowledged(&self, lost: Acks, error: &ClientError, out: &mut Out) {
         let mut partitions: SortedMap<Partition, Vec<i64>> = SortedMap::new();
         // Releases and gaps are not reported: such a record becomes free again anyway.
-        for (RecordKey { partition, offset }, _) in lost
-            .into_iter()
-            .filter(|(_, ack)| ![GAP, Outcome::Release as i8].contains(ack))
-        {
+        for (RecordKey { partition, offset }, _) in lost.into_iter().filter(|(_, ack)| {
+            ![GAP, Outcome::Release as i8, Outcome::ReleaseUncounted as i8].contains(ack)
+        }) {
             partitions.entry(partition).or_default().push(offset);
         }
         for (partition, offsets) in partitions {
