@@ -32,7 +32,7 @@ jobs:
             ~/.cache/tabmq
             ~/.cargo/registry
             target
-          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'scripts/lib/releases.mjs') }}
+          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'ruff.toml', 'scripts/lib/releases.mjs', 'scripts/lib/tools.mjs') }}
       # Root installs only the system packages. The other tools go into folders that the tests must be able to write to.
       - run: sudo "$(command -v node)" scripts/setup.mjs system
         if: runner.os == 'Linux'

@@ -22,12 +22,15 @@ const ONE_BY_ONE = sized(500, 20)
 const CONCURRENCY = 100
 const RECORDS = makeRecords(COUNT, 100)
 
-const redisPath = () => shell('PATH="$PATH:$CACHE/redis/bin"; command -v redis-server || true')
+const REDIS_VERSION = '8.8.0'
+const REDIS_FOLDER = `$CACHE/redis-${REDIS_VERSION}`
+
+const redisPath = () => shell(`PATH="$PATH:${REDIS_FOLDER}/bin"; command -v redis-server || true`)
 
 export function prepare() {
   if (!redisPath()) {
     if (!isInstalled('micromamba')) throw new Skip('Redis is missing: install the package redis-server, or micromamba.')
-    shell('micromamba create -qy -p "$CACHE/redis" -c conda-forge --override-channels redis-server=8.8.0')
+    shell(`micromamba create -qy -p "${REDIS_FOLDER}" -c conda-forge --override-channels redis-server=${REDIS_VERSION}`)
   }
   shell('cd benches/jobs && npm install --no-package-lock --ignore-scripts --no-audit --no-fund --loglevel error')
 }

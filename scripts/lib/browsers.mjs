@@ -3,10 +3,10 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, join } from 'node:path'
 import { download, downloadPrograms } from './download.mjs'
-import { BIN, EXE, Failure, IS_WINDOWS, find, findAll, say, versionOf } from './env.mjs'
+import { Failure, IS_WINDOWS, find, findAll, programIn, say, toolFolder, versionOf } from './env.mjs'
 import { locked } from './files.mjs'
 import { DISTRIBUTION, IS_ROOT, systemPackages } from './system.mjs'
-import { geckodriver } from './tools.mjs'
+import { INSTALLED_GECKODRIVER, geckodriver } from './tools.mjs'
 
 /** @import { Package } from './system.mjs' */
 
@@ -57,7 +57,7 @@ export function findBrowsers() {
       'firefox',
       ...installed('Mozilla Firefox/firefox.exe', 'Firefox', 'firefox'),
     ),
-    GECKODRIVER: chosen('GECKODRIVER', 'geckodriver'),
+    GECKODRIVER: chosen('GECKODRIVER', INSTALLED_GECKODRIVER, 'geckodriver'),
     WEBKIT_DRIVER: chosen('WEBKIT_DRIVER', 'WebKitWebDriver'),
     MINIBROWSER: chosen('MINIBROWSER', ...miniBrowsers),
   }
@@ -162,8 +162,9 @@ const EDGE = {
 /**
  * @param {Driver} driver
  * @param {number} major
+ * @param {string} folder
  */
-async function downloadDriver({ name, systems, latest, archive }, major) {
+async function downloadDriver({ name, systems, latest, archive }, major, folder) {
   const system = systems[`${process.platform} ${process.arch}`]
   if (!system) throw new Failure(`no download of ${name} is known for ${process.platform} on ${process.arch}`)
   say(`fetching ${name} ${major}`)
@@ -171,8 +172,8 @@ async function downloadDriver({ name, systems, latest, archive }, major) {
   const text = (await download(latest(major))).toString('latin1').replaceAll('\0', '')
   const version = new RegExp(`${major}(\\.\\d+){3}`).exec(text)?.[0]
   if (!version) throw new Failure(`${latest(major)} names no version`)
-  await downloadPrograms(archive(version, system), [name])
-  const path = join(BIN, name + EXE)
+  await downloadPrograms(archive(version, system), [name], folder)
+  const path = programIn(folder, name)
   if (!versionOf(path)) throw new Failure(`the download does not run; this shows why: "${path}" --version`)
 }
 
@@ -201,16 +202,18 @@ export async function chromium() {
   const major = majorVersionOf(browser)
   if (!major)
     throw new Failure(`${browser} tells no version: set CHROMIUM to another browser, or ${variable} to its driver`)
+  const folder = toolFolder(kind.name, major)
   // Ubuntu's snap works only with its own driver.
-  const names = basename(browser).startsWith('chromium') ? ['chromium.chromedriver', kind.name] : [kind.name]
+  const ofSnap = basename(browser).startsWith('chromium') ? ['chromium.chromedriver'] : []
+  const names = [...ofSnap, programIn(folder, kind.name), kind.name]
   const found = () => findAll(names).find((path) => parseInt(versionOf(path)) === major)
   async function install() {
-    if (!found()) await downloadDriver(kind, major).catch((error) => say(error.message))
+    if (!found()) await downloadDriver(kind, major, folder).catch((error) => say(error.message))
     if (DISTRIBUTION === 'debian' && browser === '/usr/bin/chromium')
       await systemPackages({ name: `chromedriver ${major}`, isInstalled: found, apt: 'chromium-driver' })
     return found()
   }
-  const driver = found() ?? (await locked(join(BIN, kind.name), install))
+  const driver = found() ?? (await locked(folder, install))
   if (driver) return { ...drivable, driver }
   throw new Failure(
     `install ${kind.name} ${major} for ${browser}, from ${kind.page} or your system's packages, and put it on the PATH`,

@@ -1,7 +1,7 @@
 // Downloads prebuilt tools. It loads its npm packages on first use, because it is imported before they are installed.
 import { chmod, mkdir, mkdtemp, readdir, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { BIN, CACHE, EXE, Failure } from './env.mjs'
+import { EXE, Failure, programIn } from './env.mjs'
 import { move, remove } from './files.mjs'
 import { npmPackages } from './npm.mjs'
 import { proxyOptions } from './proxy.mjs'
@@ -75,25 +75,26 @@ async function unpack(archive, folder) {
 }
 
 /**
- * Puts programs from an archive among the project's tools. A program appears there whole, or not at all.
+ * Puts programs from an archive into a tool's folder. A program appears there whole, or not at all.
  * @param {string} url
  * @param {string[]} names
+ * @param {string} tool the folder
  */
-export async function downloadPrograms(url, names) {
+export async function downloadPrograms(url, names, tool) {
   const archive = await download(url)
 
-  await mkdir(BIN, { recursive: true })
-  const folder = await mkdtemp(join(CACHE, 'download-'))
+  await mkdir(join(tool, 'bin'), { recursive: true })
+  const folder = await mkdtemp(join(tool, 'download-'))
   try {
     await unpack(archive, folder).catch((error) => {
       throw new Failure(`${url} is damaged (${error.message})`)
     })
     const entries = await readdir(folder, { recursive: true })
-    for (const name of names.map((name) => name + EXE)) {
-      const path = entries.find((path) => basename(path) === name)
+    for (const name of names) {
+      const path = entries.find((path) => basename(path) === name + EXE)
       if (!path) throw new Failure(`${url} has no ${name}`)
       await chmod(join(folder, path), 0o755)
-      await move(join(folder, path), join(BIN, name))
+      await move(join(folder, path), programIn(tool, name))
     }
   } finally {
     await remove(folder)

@@ -1,5 +1,4 @@
-// The folders and the programs that the scripts use. Importing this puts the project's own tools first on the PATH, and
-// adjusts the proxy variables.
+// The folders and the programs that the scripts use. Importing this adjusts the proxy variables.
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, statSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -11,14 +10,31 @@ export const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 /** Has the working files of the scripts and the tests. Cargo's outputs may be elsewhere: see target.mjs. */
 export const TARGET = join(ROOT, 'target')
 export const CACHE = resolve(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'tabmq')
-export const BIN = join(CACHE, 'bin')
 export const WASM = 'wasm32-unknown-unknown'
 export const IS_WINDOWS = process.platform === 'win32'
 export const EXE = IS_WINDOWS ? '.exe' : ''
 
-const folders = () => (process.env.PATH ?? '').split(delimiter).filter(Boolean)
-if (!folders().includes(BIN)) process.env.PATH = [BIN, ...folders()].join(delimiter)
 adjustProxyVariables(process.env)
+
+/**
+ * Where a tool is installed, with its programs in `bin`. All clones share the cache, so each version has a folder.
+ * @param {string} name
+ * @param {string | number} version
+ */
+export const toolFolder = (name, version) => join(CACHE, `${name}-${version}`)
+
+/**
+ * The path that a program has in a tool's folder.
+ * @param {string} folder
+ * @param {string} name
+ */
+export const programIn = (folder, name) => join(folder, 'bin', name + EXE)
+
+/** A clone of 0.9.0 or earlier replaces the programs here at any moment, and its docs put the folder on the PATH. */
+const UNVERSIONED = join(CACHE, 'bin')
+
+const folders = () =>
+  (process.env.PATH ?? '').split(delimiter).filter((folder) => folder && resolve(folder) !== UNVERSIONED)
 
 /** An error whose message tells the user all that they need. */
 export class Failure extends Error {}

@@ -3,7 +3,7 @@
 import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { downloadPrograms } from './download.mjs'
-import { BIN, CACHE, EXE, Failure, ROOT, find, findAll, outputOf, say, versionOf } from './env.mjs'
+import { EXE, Failure, ROOT, find, findAll, outputOf, programIn, say, toolFolder, versionOf } from './env.mjs'
 import { locked, move, remove } from './files.mjs'
 import { run, runQuietly } from './processes.mjs'
 import { RELEASES } from './releases.mjs'
@@ -11,34 +11,44 @@ import { systemPackages } from './system.mjs'
 
 /**
  * @import { Release } from './releases.mjs'
- * @typedef {() => Promise<unknown>} Source puts a tool into BIN if it can
+ * @typedef {(folder: string) => Promise<unknown>} Source puts a tool into its folder if it can
  */
 
 /**
- * The path of a program that has one of these names and this version.
- * @param {string[]} names
- * @param {string} version
+ * @typedef {object} Tool
+ * @property {string} name
+ * @property {string} version
  */
-const findVersion = (names, version) => findAll(names).find((path) => versionOf(path) === version)
 
 /**
- * Tries the sources in turn until the tool is there, and returns its path.
- * @param {string[]} names that the tool can have
- * @param {string} version
+ * The path of a tool's program in the right version, from the tool's folder or else from the PATH.
+ * @param {Tool} tool
+ * @param {string[]} names that the program can have
+ */
+function findVersion({ name, version }, names) {
+  const installed = names.map((program) => programIn(toolFolder(name, version), program))
+  return findAll([...installed, ...names]).find((path) => versionOf(path) === version)
+}
+
+/**
+ * Tries the sources in turn until a tool's program is there, and returns its path.
+ * @param {Tool} tool
  * @param {Source[]} sources
+ * @param {string[]} names that the program can have
  */
-async function install(names, version, sources, lock = join(BIN, names[0])) {
-  const found = () => findVersion(names, version)
+async function install(tool, sources, names = [tool.name]) {
+  const folder = toolFolder(tool.name, tool.version)
+  const found = () => findVersion(tool, names)
   const attempt = async () => {
-    await mkdir(BIN, { recursive: true })
+    await mkdir(join(folder, 'bin'), { recursive: true })
     for (const source of sources) {
       if (found()) break
-      await source().catch((error) => say(error.message))
+      await source(folder).catch((error) => say(error.message))
     }
     return found()
   }
-  const path = found() ?? (await locked(lock, attempt))
-  if (!path) throw new Failure(`${names[0]} ${version} could not be installed, for the reasons above`)
+  const path = found() ?? (await locked(folder, attempt))
+  if (!path) throw new Failure(`${names[0]} ${tool.version} could not be installed, for the reasons above`)
   return path
 }
 
@@ -48,9 +58,9 @@ async function install(names, version, sources, lock = join(BIN, names[0])) {
  * @returns {Source}
  */
 function fromGitHub(release, names = [release.name]) {
-  return async () => {
+  return async (folder) => {
     say(`fetching ${names[0]}`)
-    await downloadPrograms(release.archive(process), names)
+    await downloadPrograms(release.archive(process), names, folder)
   }
 }
 
@@ -60,9 +70,9 @@ function fromGitHub(release, names = [release.name]) {
  * @param {string[]} flags
  * @returns {Source}
  */
-const fromCrates = (name, version, flags) => () => {
+const fromCrates = (name, version, flags) => (folder) => {
   say(`compiling ${name} ${version} (several minutes)`)
-  return run(['cargo', 'install', '--quiet', '--locked', '--force', '--root', CACHE, `${name}@${version}`, ...flags], {
+  return run(['cargo', 'install', '--quiet', '--locked', '--force', '--root', folder, `${name}@${version}`, ...flags], {
     what: `compiling ${name}`,
     env: {
       CARGO_TARGET_DIR: undefined,
@@ -80,7 +90,7 @@ const fromCrates = (name, version, flags) => () => {
  * @param {string} version
  * @param {string[]} [flags] for `cargo install`
  */
-const crate = (name, version, flags = []) => install([name], version, [fromCrates(name, version, flags)])
+const crate = (name, version, flags = []) => install({ name, version }, [fromCrates(name, version, flags)])
 
 const BINDGEN = ['wasm-bindgen', 'tabmq-bindgen']
 const TEST_RUNNER = ['wasm-bindgen-test-runner']
@@ -91,23 +101,26 @@ const TEST_RUNNER = ['wasm-bindgen-test-runner']
  * @param {string[]} flags for compiling it
  */
 function bindgenTool(names, flags) {
-  const { version } = RELEASES.bindgen
-  const folder = join(CACHE, 'bindgen')
+  const tool = RELEASES.bindgen
   const name = names[names.length - 1]
-  async function compile() {
+  /** @type {Source} */
+  async function compile(folder) {
+    const target = join(folder, 'target')
     say(`compiling ${name} instead (about 1 min on 2 cores)`)
-    const project = ['--manifest-path=scripts/bindgen/Cargo.toml', '--target-dir', folder]
+    const project = ['--manifest-path=scripts/bindgen/Cargo.toml', '--target-dir', target]
     await run(['cargo', 'build', '--quiet', '--locked', ...project, '--bin', name, ...flags], {
       what: `compiling ${name}`,
-      env: { CARGO_BUILD_BUILD_DIR: folder },
+      env: { CARGO_BUILD_BUILD_DIR: target },
     })
-    await move(join(folder, 'debug', name + EXE), join(BIN, name + EXE))
-    if (!findVersion(names, version)) throw new Failure(`scripts/bindgen/Cargo.toml must name wasm-bindgen ${version}`)
+    const compiled = join(target, 'debug', name + EXE)
+    if (versionOf(compiled) !== tool.version)
+      throw new Failure(`scripts/bindgen/Cargo.toml must name wasm-bindgen ${tool.version}`)
+    await move(compiled, programIn(folder, name))
     // The two programs share most of what was compiled, which is 400 MB.
-    if (findVersion(BINDGEN, version) && findVersion(TEST_RUNNER, version)) await remove(folder)
+    if (findVersion(tool, BINDGEN) && findVersion(tool, TEST_RUNNER)) await remove(target)
   }
-  const prebuilt = fromGitHub(RELEASES.bindgen, [BINDGEN[0], ...TEST_RUNNER])
-  return install(names, version, [prebuilt, compile], folder)
+  const prebuilt = fromGitHub(tool, [BINDGEN[0], ...TEST_RUNNER])
+  return install(tool, [prebuilt, compile], names)
 }
 
 export const bindgen = () => bindgenTool(BINDGEN, [])
@@ -116,25 +129,25 @@ export const testRunner = () => bindgenTool(TEST_RUNNER, ['--features=test-runne
 export const trunk = () => crate('trunk', '0.22.1', ['--no-default-features', '--features=rustls'])
 export const wasmPack = () => crate('wasm-pack', '0.15.2')
 
-export function geckodriver() {
-  const { name, version } = RELEASES.geckodriver
-  return install([name], version, [fromGitHub(RELEASES.geckodriver), fromCrates(name, version, [])])
-}
+const GECKO = RELEASES.geckodriver
+export const INSTALLED_GECKODRIVER = programIn(toolFolder(GECKO.name, GECKO.version), GECKO.name)
+export const geckodriver = () => install(GECKO, [fromGitHub(GECKO), fromCrates(GECKO.name, GECKO.version, [])])
 
 const PIP = ['python3', '-m', 'pip']
 
 export async function ruff() {
   const [, version] = /^required-version = "==(.+)"/m.exec(await readFile(join(ROOT, 'ruff.toml'), 'utf8')) ?? []
-  async function fromPyPI() {
-    const folder = join(CACHE, 'pip')
+  /** @type {Source} */
+  async function fromPyPI(folder) {
+    const wheel = join(folder, 'pip')
     await systemPackages({ name: 'pip', isInstalled: () => outputOf([...PIP, '--version']), apt: 'python3-pip' })
-    await runQuietly([...PIP, 'install', '--only-binary=:all:', '--upgrade', '--target', folder, `ruff==${version}`], {
+    await runQuietly([...PIP, 'install', '--only-binary=:all:', '--upgrade', '--target', wheel, `ruff==${version}`], {
       what: 'installing ruff',
     })
-    await move(join(folder, 'bin', `ruff${EXE}`), join(BIN, `ruff${EXE}`))
-    await remove(folder)
+    await move(programIn(wheel, 'ruff'), programIn(folder, 'ruff'))
+    await remove(wheel)
   }
-  return install(['ruff'], version, [fromPyPI])
+  return install({ name: 'ruff', version }, [fromPyPI])
 }
 
 /** @type {import('./system.mjs').Package} */

@@ -5,10 +5,11 @@ set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
-venv=target/kafka-python
+version=3.0.12
+venv=target/kafka-python-$version
 if [ ! -e "$venv/ready" ]; then
   log=$(mktemp)
-  if ! { python3 -m venv "$venv" && time_limit 120 "$venv/bin/pip" install --quiet kafka-python==3.0.12 && touch "$venv/ready"; } >"$log" 2>&1; then
+  if ! { python3 -m venv "$venv" && time_limit 120 "$venv/bin/pip" install --quiet "kafka-python==$version" && touch "$venv/ready"; } >"$log" 2>&1; then
     echo "kafka-python is not to be had: $(tail -n 1 "$log")" >&2
     echo SKIPPED
     exit 0

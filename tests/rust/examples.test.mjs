@@ -2,18 +2,19 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { appendFile, cp, mkdir, mkdtemp, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
-import { homedir, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { chromium } from '../../scripts/lib/browsers.mjs'
+import { toolFolder } from '../../scripts/lib/env.mjs'
+import { trunk, wasmPack } from '../../scripts/lib/tools.mjs'
 import { defer, fromRoot } from '../support/browser.mjs'
 import { repositoryIn } from '../support/repository.mjs'
 import { useTodos } from './todos-app.mjs'
 
-const TOOLS = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq/newest-bindgen')
-const env = { ...process.env, PATH: join(TOOLS, 'bin') + delimiter + process.env.PATH }
+const env = { ...process.env }
 const run = (cwd, program, ...args) => promisify(execFile)(program, args, { cwd, env })
 const replaceIn = async (file, old, text) => writeFile(file, (await readFile(file, 'utf8')).replace(old, text))
 
@@ -34,10 +35,12 @@ test('the web example', async (t) => {
   const { stdout: tree } = await run(app, 'cargo', 'tree', '--target', 'wasm32-unknown-unknown')
   assert.doesNotMatch(tree, /tabmq-(sim|queue-sim|queue-server) /)
   const [, version] = /wasm-bindgen v(\S+)/.exec(tree)
-  await run(app, 'cargo', 'install', 'wasm-bindgen-cli', '--debug', '--version', version, '--root', TOOLS)
+  const bindgen = toolFolder('wasm-bindgen-cli', version)
+  await run(app, 'cargo', 'install', 'wasm-bindgen-cli', '--debug', '--version', version, '--root', bindgen)
+  env.PATH = join(bindgen, 'bin') + delimiter + env.PATH
 
   await t.test('runs under Trunk', async (t) => {
-    await run(app, 'trunk', 'build', '--release')
+    await run(app, await trunk(), 'build', '--release')
     for (const name of await readdir(join(app, 'dist'), { recursive: true }))
       if (/\.(js|wasm)$/.test(name))
         t.diagnostic(`${name}: ${gzipSync(await readFile(join(app, 'dist', name)), { level: 9 }).length} bytes gzipped`)
@@ -54,7 +57,7 @@ test('the web example', async (t) => {
       GECKODRIVER: undefined,
     })
     const flags = ['--headless', '--chrome', '--chromedriver', driver, '--release', '--mode', 'no-install']
-    assert.match((await run(app, 'wasm-pack', 'test', ...flags)).stdout, /1 passed/)
+    assert.match((await run(app, await wasmPack(), 'test', ...flags)).stdout, /1 passed/)
   })
 
   await t.test('runs as a library under wasm-pack, with a CSP that refuses blobs', async (t) => {
@@ -63,7 +66,18 @@ test('the web example', async (t) => {
     await appendFile(join(app, 'Cargo.toml'), '\n[lib]\ncrate-type = ["cdylib"]\n')
     const site = join(app, 'site')
     await mkdir(site)
-    await run(app, 'wasm-pack', 'build', '--target', 'web', '--no-opt', '--mode', 'no-install', '--out-dir', 'site/pkg')
+    await run(
+      app,
+      await wasmPack(),
+      'build',
+      '--target',
+      'web',
+      '--no-opt',
+      '--mode',
+      'no-install',
+      '--out-dir',
+      'site/pkg',
+    )
     await cp(join(app, 'index.html'), join(site, 'index.html'))
     await replaceIn(join(site, 'index.html'), /<link data-trunk.*>/, '<script type="module" src="main.js"></script>')
     await writeFile(join(site, 'main.js'), "import init from './pkg/todos.js'\nawait init()\n")

@@ -56,7 +56,13 @@ for (const [system, row] of Object.entries(SYSTEMS)) {
     })
     const { code, stderr } = await setUp('bindgen geckodriver')
     assert.equal(code, 0, stderr)
-    assert.deepEqual(tools(), [`geckodriver${exe}`, ...programs].sort())
+    assert.deepEqual(
+      tools(),
+      [
+        `geckodriver-0.37.1/bin/geckodriver${exe}`,
+        ...programs.map((name) => `wasm-bindgen-${BINDGEN}/bin/${name}`),
+      ].sort(),
+    )
     assert.deepEqual(await setUp('bindgen geckodriver'), { code: 0, stderr: '' })
     assert.deepEqual(asked, Object.keys(files))
   })
@@ -86,7 +92,7 @@ for (const [system, row] of Object.entries(SYSTEMS)) {
       stderr: 'tabmq: fetching chromedriver 150\n',
     })
     assert.deepEqual(await setUp('chromium', named(chromePath)), { code: 0, stderr: '' })
-    assert.deepEqual(tools(), [`chromedriver${exe}`, `msedgedriver${exe}`])
+    assert.deepEqual(tools(), [`chromedriver-150/bin/chromedriver${exe}`, `msedgedriver-150/bin/msedgedriver${exe}`])
   })
 }
 
@@ -118,7 +124,7 @@ test('an interrupted or damaged download leaves no program, and a later one succ
   files[chromedriverAt('linux64')] = interrupted
   interruptions = 2
   assert.equal((await setUp('chromium')).code, 0)
-  assert.deepEqual(tools(), ['chromedriver'])
+  assert.deepEqual(tools(), ['chromedriver-150/bin/chromedriver'])
 })
 
 test('a download is tried again after a 503 or an early close, but not after a 404', { skip }, async (t) => {
@@ -137,7 +143,7 @@ test('a download is tried again after a 503 or an early close, but not after a 4
   files[driver] = (response) => answers.shift()(response)
   assert.equal((await setUp('chromium')).code, 0)
   assert.equal(tries(), 3)
-  assert.deepEqual(tools(), ['chromedriver'])
+  assert.deepEqual(tools(), ['chromedriver-150/bin/chromedriver'])
 })
 
 test('a mirror without a scheme is named by its variable', { skip }, async (t) => {

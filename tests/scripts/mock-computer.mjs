@@ -2,7 +2,7 @@
 // version.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync, readdirSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -66,7 +66,6 @@ export async function computer(t, system = 'linux x64') {
       ),
     )
   }
-  const bin = join(home, '.cache/tabmq/bin')
   return {
     home,
     port,
@@ -74,7 +73,8 @@ export async function computer(t, system = 'linux x64') {
     asked,
     install,
     exe: platform === 'win32' ? '.exe' : '',
-    tools: () => (existsSync(bin) ? readdirSync(bin).sort() : []),
+    /** The paths of the installed programs in the cache. */
+    tools: () => globSync('*/bin/*', { cwd: join(home, '.cache/tabmq') }).sort(),
     async tarOf(paths, version) {
       for (const path of paths) await install(`tar/${path}`, printing(version))
       return buffer(create({ gzip: true, cwd: join(home, 'tar') }, paths))

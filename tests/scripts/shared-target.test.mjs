@@ -72,7 +72,7 @@ for (const { setting, config = '', variable } of [
     defer(t, () => rm(home, { recursive: true }))
     const shared = join(home, 'builds')
     await write(join(home, '.cargo/config.toml'), `[build]\n${config}\n`)
-    await write(join(home, 'tabmq/bin/wasm-bindgen'), BINDGEN_STAND_IN)
+    await write(join(home, `tabmq/wasm-bindgen-${BINDGEN}/bin/wasm-bindgen`), BINDGEN_STAND_IN)
     await write(join(shared, 'other-project'), '')
 
     const variables = variable ? { [variable]: '../builds' } : {}
