@@ -123,9 +123,20 @@ pub(crate) fn log_in(
     let rights_of = |user| Rights::of(user, &password, port, queues);
     match std::str::from_utf8(&user).ok().and_then(|user| Some((user, rights_of(user)?))) {
         Some((user, rights)) => Ok((user.into(), rights)),
-        None => Err(Code::ACCESS_REFUSED.because(format!(
-            "Login was refused using authentication mechanism {mechanism}. For details see the broker logfile."
-        ))),
+        None => {
+            let cause = match port {
+                // RabbitMQ's words.
+                None => "For details see the broker logfile.",
+                // Clients send this login if their URL has none.
+                Some(_) if user == "guest" && password == "guest" => {
+                    "This port has its own users, and refuses the default login guest. Connect to amqp://USER:PASSWORD@HOST."
+                }
+                Some(_) => "The user or the password is wrong.",
+            };
+            Err(Code::ACCESS_REFUSED.because(format!(
+                "Login was refused using authentication mechanism {mechanism}. {cause}"
+            )))
+        }
     }
 }
 
