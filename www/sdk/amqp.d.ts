@@ -95,7 +95,8 @@ export interface Definitions {
 
 /**
  * - `loading`: the server reads its journal. Connections and requests wait.
- * - `blocked`: it serves consumers, but publishers wait. The reason is `diskFull`, `unavailable` or `lowMemory`.
+ * - `blocked`: it serves consumers, but publishers wait. The reason is `diskFull`, `storageFailed`, `unavailable` or
+ *   `lowMemory`.
  * - `killed`: by `kill()`. Connections are closed at once, and requests get status 503.
  * - `failed`: the same, for the given reason. `start()` tries again.
  */

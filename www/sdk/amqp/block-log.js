@@ -6,6 +6,7 @@
  */
 const REASONS = {
   diskFull: 'the storage is full. Acknowledge or purge messages, or delete topics',
+  storageFailed: 'the storage of a broker fails',
   unavailable: 'the journal takes no writes: too few of its brokers are running and in sync',
   lowMemory: "256 MiB of messages wait in memory for their streams' topics",
 }

@@ -86,6 +86,7 @@ export default {
     '{name} consumes from {queue}. It sends no acks, so each message is deleted as it is sent.',
   'queues.say.back': 'The queue server has read its journal. Durable queues are back, with their persistent messages.',
   'queues.say.blocked.diskFull': 'The queue server blocks publishers, because the storage is full.',
+  'queues.say.blocked.storageFailed': 'The queue server blocks publishers, because the storage fails.',
   'queues.say.blocked.lowMemory': 'The queue server blocks publishers, because messages for streams fill its memory.',
   'queues.say.server.loading': 'The queue server is reading its journal, in which it stores its queues.',
   'queues.say.server.killed':

@@ -78,6 +78,7 @@ export default {
     '{name}{이/가} {queue}에서 메시지를 받습니다. ack를 보내지 않으므로 메시지는 전달되는 즉시 지워집니다.',
   'queues.say.back': '큐 서버가 저널을 다 읽었습니다. durable 큐와 그 안의 영속 메시지가 돌아왔습니다.',
   'queues.say.blocked.diskFull': '저장 공간이 가득 차서 큐 서버가 발행을 막고 있습니다.',
+  'queues.say.blocked.storageFailed': '저장소에 오류가 나서 큐 서버가 발행을 막고 있습니다.',
   'queues.say.blocked.lowMemory': '스트림에 넣을 메시지로 메모리가 가득 차서 큐 서버가 발행을 막고 있습니다.',
   'queues.say.server.loading': '큐 서버가 큐를 저장해 둔 저널을 읽고 있습니다.',
   'queues.say.server.killed':

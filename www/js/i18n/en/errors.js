@@ -85,7 +85,7 @@ export default {
   'error.THROTTLING_QUOTA_EXCEEDED': 'This client has used up its quota. Try again in a moment.',
   'error.NOT_CONTROLLER':
     'There is no active controller. Check that a majority of the voters is running, and try again.',
-  'error.KAFKA_STORAGE_ERROR': "The broker can't write to its storage. If it is full, delete a topic.",
+  'error.KAFKA_STORAGE_ERROR': "The broker can't write to its storage.",
   'error.OUT_OF_ORDER_SEQUENCE_NUMBER':
     'The broker is missing earlier records from this producer. Start a new producer.',
   'error.UNKNOWN_PRODUCER_ID': 'The broker has forgotten this producer. Start a new one.',

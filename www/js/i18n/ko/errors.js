@@ -77,7 +77,7 @@ export default {
   'error.POLICY_VIOLATION': '클러스터의 한도나 규칙에 어긋납니다. 요청을 줄이세요. {detail}',
   'error.THROTTLING_QUOTA_EXCEEDED': '이 클라이언트의 할당량을 다 썼습니다. 잠시 뒤에 다시 시도하세요.',
   'error.NOT_CONTROLLER': '활성 컨트롤러가 없습니다. 투표자가 과반수 실행 중인지 확인하고 다시 시도하세요.',
-  'error.KAFKA_STORAGE_ERROR': '브로커가 저장소에 쓰지 못합니다. 공간이 가득 찼다면 토픽을 삭제하세요.',
+  'error.KAFKA_STORAGE_ERROR': '브로커가 저장소에 쓰지 못합니다.',
   'error.OUT_OF_ORDER_SEQUENCE_NUMBER': '브로커에 이 프로듀서의 앞선 레코드가 없습니다. 새 프로듀서를 시작하세요.',
   'error.UNKNOWN_PRODUCER_ID': '브로커가 이 프로듀서를 기억하지 못합니다. 새 프로듀서를 시작하세요.',
   'error.INVALID_PRODUCER_EPOCH':

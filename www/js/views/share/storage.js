@@ -29,7 +29,7 @@ class Storage extends View {
 
   willUpdate() {
     if (app.source.whereStored) return
-    const refusing = app.store.storageFull || app.store.refusing.size > 0
+    const refusing = app.store.storageFull
     if (performance.now() - this.#askedAt > ASK_EVERY_MS || refusing !== this.#refused) this.#ask()
     this.#refused = refusing
   }
