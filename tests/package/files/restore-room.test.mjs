@@ -131,7 +131,7 @@ test("a folder's reserve is no room for records", async (t) => {
 test('a folder needs room for what it stores beside the records', async (t) => {
   const file = await snapshotOf(await open(t, ALONE), Array(100).fill(1), 1, 10_000)
   const cluster = await open(t, { ...ALONE, dataDir: scratch(t) })
-  t.mock.method(fs.promises, 'statfs', async () => ({ bsize: 4096, bavail: 290 }))
+  t.mock.method(fs.promises, 'statfs', async () => ({ bsize: MIB, frsize: 4096, bavail: 290 }))
   await assertRefused(cluster, file)
 })
 

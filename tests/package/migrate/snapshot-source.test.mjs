@@ -174,7 +174,7 @@ test('a temporary disk that is too small, or fills up, is named', async (t) => {
     printed.out,
     `The folder for temporary files, ${TMPDIR}, can't be used: its disk is full. Set TMPDIR to a folder with free space.\n`,
   )
-  t.mock.method(fs, 'statfsSync', () => ({ blocks: 1, bsize: 1e6, bavail: 18 }))
+  t.mock.method(fs, 'statfsSync', () => ({ blocks: 1, bsize: 256e6, frsize: 1e6, bavail: 18 }))
   await assert.rejects(migrate({ from, to: await openOne(t) }), /has 18 MB free, but 21 MB are needed. Set TMPDIR/)
   assert.deepEqual(temporaryFolders(), [])
 })

@@ -1,5 +1,8 @@
 // The main uses of the package, without a test runner, so that Bun and Deno run them, too: `npm test runtimes`.
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { connectKafka, createCluster } from '../../../dist/sdk/node.js'
 import { openRegistry } from '../../../dist/sdk/registry.node.js'
@@ -58,3 +61,9 @@ assert.deepEqual([data.name, await data.text()], ['cat.jpg', 'a picture'])
 await jobs.close()
 await cluster.close()
 console.log('  ran a job')
+
+const dataDir = mkdtempSync(join(tmpdir(), 'tabmq-test-'))
+const stored = await createCluster({ dataDir })
+await send('to a data folder', stored.kafka())
+await stored.close()
+rmSync(dataDir, { recursive: true })

@@ -1,7 +1,7 @@
 // Node's part of the package: takes the place of platform/browser.js, and exports the same names. Brokers are worker
 // threads, which run the same script and the same wasm as in a browser.
 import { setMaxListeners } from 'node:events'
-import { readFile } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
 import { setInterval } from 'node:timers'
 import { Worker } from 'node:worker_threads'
 import { TabmqStartError, flattened, restored } from '../base/index.js'
@@ -32,7 +32,8 @@ export async function checkPlatform() {}
 export async function compile(given) {
   const file = given ?? wasmFile()
   const path = String(file).startsWith('file:') ? new URL(file) : file
-  const bytes = await readFile(path).catch((error) => {
+  // An asynchronous read would wait behind the program's own work in Node's thread pool.
+  const bytes = await Promise.try(() => readFileSync(path)).catch((error) => {
     throw new TabmqStartError(
       `${file} could not be read: ${error.message}. If a bundler has moved the package, leave 'tabmq' out of the bundle, or set wasmUrl to where ${WASM_NAME} is.`,
       { cause: error },

@@ -3,7 +3,7 @@
 // `hangs`, the call waits until the fault is over.
 const fs = require('node:fs')
 
-const { openSync, closeSync, writeSync, readSync, fdatasync } = fs
+const { openSync, closeSync, writeSync, readSync, fdatasyncSync } = fs
 /**
  * The paths of open files.
  * @type {Map<number, string>}
@@ -55,13 +55,11 @@ if (!require('node:worker_threads').isMainThread)
       return writeSync(file, ...rest)
     },
     /**
+     * Only the threads that flush call it, and they have not opened the file.
      * @param {number} file
-     * @param {(error: Error | null) => void} done
      */
-    fdatasync(file, done) {
-      const fault = faultOf('fdatasync', paths.get(file))
-      if (fault === 'hangs') setTimeout(fs.fdatasync, 100, file, done)
-      else if (fault) setImmediate(done, fault)
-      else fdatasync(file, done)
+    fdatasyncSync(file) {
+      check('fdatasync', 'broker-')
+      fdatasyncSync(file)
     },
   })

@@ -27,5 +27,5 @@ if (!require('node:worker_threads').isMainThread)
       if (fits === 0) throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
       return writeSync(file, bytes, from, fits, at)
     },
-    statfsSync: () => ({ ...statfsSync(folder), bsize: 1, bavail: freeBytes() }),
+    statfsSync: () => ({ ...statfsSync(folder), bsize: 256, frsize: 1, bavail: freeBytes() }),
   })

@@ -3,7 +3,8 @@
 import fs from 'node:fs'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
-import { promisify } from 'node:util'
+import { FlushThreads } from './flush-threads.js'
+import { availableBytes } from './free-space.js'
 import { countFlush, underLease } from './lease.js'
 import { removeFile } from './remove.js'
 import { rename } from './rename.js'
@@ -13,8 +14,9 @@ import { syncFolder, syncFolderLater } from './sync.js'
 const NAMES = ['index', 'index.next', 'reserve']
 /** After a lack of descriptors, fewer files stay open for this many ms. */
 const SHORTAGE_MS = 60000
-/** The size of Node's thread pool. More flushes would only wait there, ahead of those of other brokers. */
 const FLUSHES_AT_ONCE = 4
+/** A thread needs about five descriptors, so a broker that may open few files gets few threads. */
+const FILES_PER_THREAD = 32
 
 /** @param {number} file */
 export const nameOf = (file) => NAMES[file] ?? `${String(file).padStart(10, '0')}.log`
@@ -30,6 +32,7 @@ const lacksDescriptor = ({ code }) => code === 'EMFILE' || code === 'ENFILE'
 /** The file operations that one broker's storage calls. All but `flush` block its thread. */
 export class BrokerFiles {
   #lease
+  #threads
 
   /**
    * The descriptors of open files, the least recently used first.
@@ -54,6 +57,7 @@ export class BrokerFiles {
   constructor(lease, openMax) {
     this.#lease = lease
     this.#openMax = openMax
+    this.#threads = new FlushThreads(Math.min(FLUSHES_AT_ONCE, Math.ceil(openMax / FILES_PER_THREAD)))
   }
 
   list() {
@@ -151,8 +155,8 @@ export class BrokerFiles {
 
   freeBytes() {
     try {
-      const { bavail, bsize, blocks } = this.#call('statfs', () => fs.statfsSync(this.#lease.path))
-      return blocks > 0 ? bavail * bsize : Infinity
+      const disk = this.#call('statfs', () => fs.statfsSync(this.#lease.path))
+      return disk.blocks > 0 ? availableBytes(disk) : Infinity
     } catch {
       // The free space is unknown, so only a failed write will show that the disk is full.
       return Infinity
@@ -161,6 +165,7 @@ export class BrokerFiles {
 
   close() {
     this.#keepOpen(0)
+    this.#threads.close()
   }
 
   /**
@@ -183,7 +188,7 @@ export class BrokerFiles {
     const descriptor = this.#call('sync', () => this.#descriptor(file))
     this.#flushing.set(descriptor, false)
     try {
-      await promisify(fs.fdatasync)(descriptor)
+      await this.#threads.flush('fdatasync', descriptor)
     } finally {
       const isClosed = this.#flushing.get(descriptor)
       this.#flushing.delete(descriptor)
@@ -192,7 +197,7 @@ export class BrokerFiles {
   }
 
   async #flushNames() {
-    await this.#call('sync', () => syncFolderLater(this.#lease.path))
+    await this.#call('sync', () => syncFolderLater(this.#lease.path, this.#threads))
     this.#areNamesSynced = true
   }
 

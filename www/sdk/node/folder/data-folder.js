@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
 import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
 import { decodeText } from '../../text.js'
+import { availableBytes } from './free-space.js'
 import { Generations, checksumOf } from './generations.js'
 import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
@@ -327,8 +328,7 @@ export class DataFolder {
     for (const broker of brokersIn(this.#path))
       for (const name of await fs.promises.readdir(broker))
         usage += (await fs.promises.stat(join(broker, name)).catch(() => ({ size: 0 }))).size
-    const { bavail, bsize } = await fs.promises.statfs(this.#path)
-    return { usage, quota: usage + bavail * bsize, persisted: true }
+    return { usage, quota: usage + availableBytes(await fs.promises.statfs(this.#path)), persisted: true }
   }
 
   /** Deletes the cluster's files, once it is closed. The folder stays, and so do other files in it. */

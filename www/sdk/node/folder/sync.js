@@ -1,7 +1,6 @@
 // Makes changes to files and folders outlast a power cut.
 import fs from 'node:fs'
 import { dirname } from 'node:path'
-import { promisify } from 'node:util'
 import { rename } from './rename.js'
 
 /** Windows can't open a folder. */
@@ -34,12 +33,14 @@ export function syncFolder(path) {
 /**
  * Like `syncFolder`, but the thread does not wait. It throws at once if the folder can't be opened.
  * @param {string} path
+ * @param {import('./flush-threads.js').FlushThreads} threads
  * @returns {Promise<void>}
  */
-export function syncFolderLater(path) {
+export function syncFolderLater(path, threads) {
   if (!opensFolders()) return Promise.resolve()
   const folder = fs.openSync(path, 'r')
-  return promisify(fs.fsync)(folder)
+  return threads
+    .flush('fsync', folder)
     .catch(throwUnlessUnsupported)
     .finally(() => fs.closeSync(folder))
 }

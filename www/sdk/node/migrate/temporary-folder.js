@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve, sep } from 'node:path'
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { DataFolder } from '../folder/data-folder.js'
+import { availableBytes } from '../folder/free-space.js'
 import { holderOf, isRunning, tryLock } from '../folder/lock.js'
 import { NO_BASE } from '../folder/overlay-files.js'
 import { removeTree } from '../folder/remove.js'
@@ -161,8 +162,8 @@ export function checkRoom(parent, bytes) {
 /** @param {string} path */
 function freeBytes(path) {
   try {
-    const { bavail, bsize, blocks } = fs.statfsSync(path)
-    return blocks > 0 ? bavail * bsize : Infinity
+    const disk = fs.statfsSync(path)
+    return disk.blocks > 0 ? availableBytes(disk) : Infinity
   } catch {
     return Infinity
   }

@@ -4,10 +4,11 @@
 const fs = require('node:fs')
 const { syncBuiltinESMExports } = require('node:module')
 const { dirname, relative, resolve, sep } = require('node:path')
-const { threadId } = require('node:worker_threads')
+const { threadId, threadName } = require('node:worker_threads')
 
-/** A flush with a callback takes up to this many ms longer, so that it overlaps with writes and with other flushes. */
+/** A broker's flush takes up to this many ms longer, so that it overlaps with writes and with other flushes. */
 const FLUSH_DELAY_MS = 4
+const pause = new Int32Array(new SharedArrayBuffer(4))
 
 const real = { ...fs }
 const root = String(process.env.TABMQ_DISK)
@@ -18,8 +19,9 @@ const recording = real.openSync(String(process.env.TABMQ_RECORDING), 'a')
  * @type {Map<number, { handle: string, position: number }>}
  */
 const opened = new Map()
-let lastId = 0
-const newId = () => `${process.pid}/${threadId}/${++lastId}`
+let flushCount = 0
+/** @param {number} descriptor */
+const handleOf = (descriptor) => `${process.pid}/${descriptor}`
 
 /** @param {import('./disk.mjs').DiskEvent} event */
 const record = (event) => void real.writeSync(recording, `${JSON.stringify(event)}\n`)
@@ -42,7 +44,7 @@ function recordOpen(path, flags, descriptor) {
   const names = namesOf(path)
   opened.delete(descriptor)
   if (!names) return
-  const handle = newId()
+  const handle = handleOf(descriptor)
   opened.set(descriptor, { handle, position: 0 })
   record({ type: 'open', path: names, handle })
   if (typeof flags === 'string' ? flags.includes('w') : flags & fs.constants.O_TRUNC)
@@ -50,33 +52,16 @@ function recordOpen(path, flags, descriptor) {
 }
 
 /**
- * Records that a flush begins, and returns the function that records its end.
- * @param {number} descriptor
+ * Wraps a flush. A broker's thread opens a file, and another thread flushes it.
+ * @param {typeof fs.fsyncSync} flushNow
  */
-function beginFlush(descriptor) {
-  const handle = opened.get(descriptor)?.handle
-  if (!handle) return () => {}
-  const flush = newId()
-  record({ type: 'flush', handle, flush })
-  return () => record({ type: 'flushed', flush })
-}
-
-/** @param {typeof fs.fsyncSync} flush */
-const blockingFlush = (flush) => (/** @type {number} */ descriptor) => {
-  const end = beginFlush(descriptor)
-  flush(descriptor)
-  end()
-}
-
-/** @param {(descriptor: number, done: fs.NoParamCallback) => void} flush */
-const backgroundFlush = (flush) => (/** @type {number} */ descriptor, /** @type {fs.NoParamCallback} */ done) => {
-  const end = beginFlush(descriptor)
-  flush(descriptor, (error) =>
-    setTimeout(() => {
-      if (!error) end()
-      done(error)
-    }, Math.random() * FLUSH_DELAY_MS),
-  )
+const recordedFlush = (flushNow) => (/** @type {number} */ descriptor) => {
+  if (threadName !== 'tabmq flush' && !opened.has(descriptor)) return flushNow(descriptor)
+  const flush = `${process.pid}/${threadId}/${++flushCount}`
+  record({ type: 'flush', handle: handleOf(descriptor), flush })
+  flushNow(descriptor)
+  if (!opened.has(descriptor)) Atomics.wait(pause, 0, 0, Math.random() * FLUSH_DELAY_MS)
+  record({ type: 'flushed', flush })
 }
 
 /** @param {(path: fs.PathLike) => void} remove */
@@ -87,10 +72,8 @@ const removal = (remove) => (/** @type {fs.PathLike} */ path) => {
 }
 
 Object.assign(fs, {
-  fsyncSync: blockingFlush(real.fsyncSync),
-  fdatasyncSync: blockingFlush(real.fdatasyncSync),
-  fsync: backgroundFlush(real.fsync),
-  fdatasync: backgroundFlush(real.fdatasync),
+  fsyncSync: recordedFlush(real.fsyncSync),
+  fdatasyncSync: recordedFlush(real.fdatasyncSync),
   unlinkSync: removal(real.unlinkSync),
   rmdirSync: removal(real.rmdirSync),
 
