@@ -127,4 +127,15 @@ export { TurnCounter } from './turn-counter.js'
 export { Value } from './value.js'
 export { DATABASE_VERSION, PACKAGE_VERSION, otherScript, otherVersion, releaseOf } from './versions.js'
 export { withShortList } from './short-list.js'
-export { HEAD_BYTES, TextError, decodeText, decoderFor, markedEncoding, textOf } from './text.js'
+export {
+  HEAD_BYTES,
+  TextError,
+  blanking,
+  decodeText,
+  decoderFor,
+  markedEncoding,
+  pemTextOf,
+  textOf,
+  withoutPemComments,
+  withoutPropertiesComments,
+} from './text.js'

@@ -31,23 +31,62 @@ export function decoderFor(head) {
 }
 
 /**
+ * Removes a format's comments from a text, and keeps its line breaks.
+ * @typedef {(text: string) => string} WithoutComments
+ */
+
+/**
  * Decodes a whole file.
  * @param {Uint8Array} bytes
+ * @param {WithoutComments} [withoutComments] lets comments have any bytes, as the programs that own the format do
  * @throws {TextError}
  */
-export function decodeText(bytes) {
+export function decodeText(bytes, withoutComments) {
   const decoder = decoderFor(bytes)
   try {
     return decoder.decode(bytes)
   } catch (cause) {
-    const [valid] = new TextDecoder(decoder.encoding).decode(bytes).split('\ufffd', 1)
-    const line = valid.split(/\r\n?|\n/).length
+    const text = new TextDecoder(decoder.encoding).decode(bytes)
+    const lines = withLineFeeds(text)
+    const [valid, rest] = (withoutComments?.(lines) ?? lines).split('\ufffd', 2)
+    if (rest === undefined) return text
+    const line = valid.split('\n').length
     throw new TextError(`line ${line} is not ${decoder.encoding.toUpperCase()}. Save the text as UTF-8`, { cause })
   }
 }
 
+/** @param {string} text */
+const withLineFeeds = (text) => text.replace(/\r\n?/g, '\n')
+
 /**
  * A file's text, with `\n` at the end of each line. Throws as `decodeText` does.
  * @param {Uint8Array} bytes
+ * @param {WithoutComments} [withoutComments]
  */
-export const textOf = (bytes) => decodeText(bytes).replace(/\r\n?/g, '\n')
+export const textOf = (bytes, withoutComments) => withLineFeeds(decodeText(bytes, withoutComments))
+
+/**
+ * @param {RegExp} tokens matches what may hide a comment's sign, and comments, which are its group and end the match
+ * @returns {WithoutComments}
+ */
+export const blanking = (tokens) => (text) =>
+  text.replace(
+    tokens,
+    (token, comment = '') => token.slice(0, token.length - comment.length) + comment.replace(/[^\n]+/g, ''),
+  )
+
+/** In Java's properties, a line that continues a value is no comment. */
+export const withoutPropertiesComments = /* @__PURE__ */ blanking(/^[ \t\f]*([#!][^\n]*)|(?:[^\\\n]+|\\[^]?)+/gm)
+
+/**
+ * PEM allows any text around its blocks.
+ * @type {WithoutComments}
+ */
+export const withoutPemComments = (text) =>
+  text.includes('-----BEGIN ') ? blanking(/-----BEGIN [^]*?(?:-----END |$)|([^-]+)/g)(text) : text
+
+/**
+ * The text of a PEM file. Throws as `decodeText` does.
+ * @param {Uint8Array} bytes
+ */
+export const pemTextOf = (bytes) => textOf(bytes, withoutPemComments)

@@ -1,5 +1,6 @@
 // The properties of a console tool, from its files and flags. Errors never quote a value, which may be a secret.
 import { Properties as Parser } from 'properties-file/parser'
+import { withoutPropertiesComments } from '../base/index.js'
 import { checked, fileOf, integerOf, overriddenIn, pairOf, textFileOf, wrong } from './usage.js'
 
 /** The property for which a flag stands. */
@@ -46,7 +47,9 @@ export class Properties {
     this.#io = io
     const given = (/** @type {string} */ flag) => [values[flag] ?? []].flat().map(String)
     const readFiles = (/** @type {string} */ flag) =>
-      given(flag).flatMap((path) => this.#read(`--${flag}`, textFileOf(io, `--${flag}`, path)))
+      given(flag).flatMap((path) =>
+        this.#read(`--${flag}`, textFileOf(io, `--${flag}`, path, withoutPropertiesComments)),
+      )
     readFiles('command-config')
     const ofReader = readFiles('reader-config')
     readFiles('formatter-config')

@@ -136,5 +136,7 @@ export const fileOf = (io, name, path) => checked(name, () => io.host.readFile(p
  * @param {import('./io.js').Io} io
  * @param {string} name the name of the flag or property
  * @param {string} path
+ * @param {import('../base/text.js').WithoutComments} [withoutComments]
  */
-export const textFileOf = (io, name, path) => checked(name, () => textOf(io.host.readFile(path)))
+export const textFileOf = (io, name, path, withoutComments) =>
+  checked(name, () => textOf(io.host.readFile(path), withoutComments))

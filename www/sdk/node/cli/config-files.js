@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { configRefusal, initSync } from '../../tabmq.js'
 import { WASM_NAME } from '../../platform/index.js'
 import { overrideFilesOf, projectIn } from '../config/compose/project-files.js'
+import { withoutConfigComments } from '../config/config-file.js'
 import { configNamed, isHarmless } from '../config/config-names.js'
 import { withShortList } from '../../base/index.js'
 import { BROKERS_MAX, planOf } from '../config/plan.js'
@@ -39,7 +40,10 @@ export function readPlan(flags, overrides) {
   const paths = projects.flatMap((project) => project.paths)
   const files = paths
     .map((path) => ({ path, bytes: contentsOf('--config-file', path) }))
-    .map(({ path, bytes }) => ({ path, text: orRefuse(() => within(path, () => textOf(bytes))) }))
+    .map(({ path, bytes }) => ({
+      path,
+      text: orRefuse(() => within(path, () => textOf(bytes, withoutConfigComments))),
+    }))
     // An override file with only comments is no server.properties, which would add a Kafka broker.
     .filter(({ path, text }, at) => at === 0 || !/\.ya?ml$/.test(path) || /^[ \t-]*[^\s#-]/m.test(text))
   const storedCount = flags['data-dir'] ? storedBrokers(flags['data-dir']) : undefined

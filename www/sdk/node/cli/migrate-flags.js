@@ -1,7 +1,7 @@
 // Checks the flags of `npx tabmq migrate`. Errors never repeat an address, because it may contain a password.
 import { existsSync, readFileSync } from 'node:fs'
 import { placeAt } from '../../base/index.js'
-import { textOf } from '../config/text-files.js'
+import { pemTextOf } from '../config/text-files.js'
 import { number, printable, read } from './arguments.js'
 import { MIGRATE } from './flags.js'
 import { helpOf, wrong as wrongUsage } from '../../tools/index.js'
@@ -125,7 +125,7 @@ function connectionOf(brokers, values, prefix) {
 function certificateOf(path, flag) {
   if (path === undefined) return undefined
   try {
-    const pem = textOf(readFileSync(path))
+    const pem = pemTextOf(readFileSync(path))
     if (pem.includes('CERTIFICATE-----')) return pem
   } catch (error) {
     wrong(`${flag}: ${path} can't be read (${error.code ?? error.message})`)

@@ -1,6 +1,8 @@
 // Tells the formats of `--config-file` apart: a compose file, or only configs, as in a server.properties, an env file
 // or a pasted `environment:`. An error names a line, never its text, which may be a secret.
 import { Properties } from 'properties-file/parser'
+import { withoutPropertiesComments } from '../../base/index.js'
+import { withoutEnvComments, withoutYamlComments } from './comments.js'
 import { variablesOf } from './compose/declaration.js'
 import { interpolate } from './compose/interpolate.js'
 import { servicesIn } from './compose/project.js'
@@ -16,6 +18,18 @@ const YAML_LINE =
 /** @typedef {[name: string, value: string]} Config with the name as it was written */
 
 /**
+ * The continued lines of a property may look like YAML.
+ * @param {string} text
+ */
+const isYaml = (text) => YAML_LINE.test(text.replace(/^([\w.-]+=.*\\\n)(?:.*\\\n)*.*/gm, '$1'))
+
+/** @type {import('../../base/text.js').WithoutComments} */
+export const withoutConfigComments = (text) =>
+  isYaml(text)
+    ? withoutYamlComments(text)
+    : withoutPropertiesComments(text).replace(/^[ \t]*(?:export +)?[A-Z\d_]+=.*/gm, withoutEnvComments)
+
+/**
  * Throws if the text has none of the formats.
  * @param {string} text
  * @param {NodeJS.ProcessEnv} env
@@ -24,8 +38,7 @@ const YAML_LINE =
  */
 export function parseConfigFile(text, env, warn) {
   if (text.trim() === '') warn('a file of --config-file is empty')
-  // The continued lines of a property may look like YAML.
-  if (!YAML_LINE.test(text.replace(/^([\w.-]+=.*\\\n)(?:.*\\\n)*.*/gm, '$1'))) return { configs: parseProperties(text) }
+  if (!isYaml(text)) return { configs: parseProperties(text) }
   const documents = yamlOf(text, warn)
   const [root = {}, ...later] = documents.map(mappingOf)
   if ([root, ...later].some(servicesIn)) return { root, later }

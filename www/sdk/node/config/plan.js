@@ -25,6 +25,7 @@ import { setupAcls } from './services/setup-acls.js'
 import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
 import { readBytes, readText } from './text-files.js'
+import { commentsByName } from './comments.js'
 
 export const BROKERS_MAX = 9
 
@@ -236,7 +237,9 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
 
   if (services.length === 0) {
     const plain = files.findLast((file) => file.configs)
-    const read = (/** @type {string} */ path) => readText(resolve(dirname(plain?.path ?? ''), path))
+    /** @type {import('./services/kafka.js').Broker['read']} */
+    const read = (path, withoutComments = commentsByName(path)) =>
+      readText(resolve(dirname(plain?.path ?? ''), path), undefined, withoutComments)
     const bytes = (/** @type {string} */ path) => readBytes(resolve(dirname(plain?.path ?? ''), path))
     return plain ? [{ ...withFileConfigs([], new Map()), images: [], commands: [], read, bytes }] : []
   }
@@ -245,7 +248,8 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
     const { name, images, commands, files: mounted, replicas } = service
     if (replicas > BROKERS_MAX)
       warn(`${name} has ${replicas} replicas, but a cluster has at most ${BROKERS_MAX} brokers`)
-    const read = (/** @type {string} */ path) => mounted.read(path)
+    /** @type {import('./services/kafka.js').Broker['read']} */
+    const read = (path, withoutComments) => mounted.read(path, undefined, withoutComments)
     const bytes = (/** @type {string} */ path) => mounted.bytes(path)
     const { configs, ...redpandaFields } = startsRedpanda({ ...service, commands: service.startCommands })
       ? readRedpanda(

@@ -1,8 +1,8 @@
 // Reads the files that a config file refers to.
 import { closeSync, fstatSync, openSync, readSync, readdirSync, statSync } from 'node:fs'
-import { textOf } from '../../base/index.js'
+import { pemTextOf, textOf } from '../../base/index.js'
 
-export { textOf }
+export { pemTextOf, textOf }
 
 export const FILE_BYTES_MAX = 1_000_000
 
@@ -63,10 +63,11 @@ export const readBytes = (path, bytesMax) => (isFile(path) ? readLimited(path, b
 /**
  * @param {string} path
  * @param {number} [bytesMax]
+ * @param {import('../../base/text.js').WithoutComments} [withoutComments]
  */
-export function readText(path, bytesMax) {
+export function readText(path, bytesMax, withoutComments) {
   const bytes = readBytes(path, bytesMax)
-  return bytes && within(path, () => textOf(bytes))
+  return bytes && within(path, () => textOf(bytes, withoutComments))
 }
 
 /**

@@ -1,7 +1,7 @@
 // The options `users` and `tls`. No error has a password or a key in it.
 import { X509Certificate, createPrivateKey } from 'node:crypto'
 import { TabmqOptionError } from '../../base/index.js'
-import { textOf } from '../config/text-files.js'
+import { pemTextOf } from '../config/text-files.js'
 
 const USERS_MAX = 1000
 /** The longest name, in bytes of UTF-8: AMQP's limit. */
@@ -112,7 +112,7 @@ function parsed(parse, reason) {
 /** @param {Pem} pem */
 function pemText(pem) {
   try {
-    return typeof pem === 'string' ? pem : textOf(Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength))
+    return typeof pem === 'string' ? pem : pemTextOf(Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength))
   } catch (error) {
     throw new TabmqOptionError('tls', `the certificate and the key must be in PEM format, but ${error.message}`)
   }

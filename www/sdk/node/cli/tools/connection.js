@@ -3,7 +3,7 @@ import { connectKafka } from '../../../index.js'
 import { placeAt } from '../../../base/index.js'
 import { certificatesIn, pairIn, pemOfStore } from '../../config/services/certificates.js'
 import { usersInJaas } from '../../config/services/kafka-users.js'
-import { textOf } from '../../config/text-files.js'
+import { pemTextOf } from '../../config/text-files.js'
 import { connectionFailure, saslOf } from '../login-flags.js'
 import { checked, fileOf, wrong } from '../../../tools/index.js'
 
@@ -80,7 +80,7 @@ export function tlsOf(io, { ca }, properties, prefix = 'ssl') {
       properties.text(`${prefix}.truststore.certificates`) ??
       properties.file(`${prefix}.ca.location`))
   const source = ca ? '--ca' : `${prefix}.truststore`
-  const pem = typeof trusted === 'object' ? checked(source, () => textOf(trusted)) : trusted
+  const pem = typeof trusted === 'object' ? checked(source, () => pemTextOf(trusted)) : trusted
 
   const keyPassword = properties.text(`${prefix}.key.password`)
   const keystorePem = store(`${prefix}.keystore`, keyPassword)

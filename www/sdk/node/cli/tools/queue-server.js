@@ -3,12 +3,13 @@ import { checked, textFileOf, wrong } from '../../../tools/index.js'
 import { addressOf, apiAddressOf, usualApiAddresses } from '../../migrate/rabbitmq/address.js'
 import { Api, pathOf } from '../../migrate/rabbitmq/api.js'
 import { openConnection } from '../../migrate/rabbitmq/connect.js'
+import { withoutPemComments } from '../../../base/index.js'
 
 const LOGIN_MS = 10_000
 
 /** @type {import('../../../tools/types.js').Host['queueServer']} */
 export async function queueServer(io, values, changesData) {
-  const ca = values.ca && textFileOf(io, '--ca', values.ca)
+  const ca = values.ca && textFileOf(io, '--ca', values.ca, withoutPemComments)
   const address = checked('--url', () => addressOf(values.url ?? 'amqp://localhost', ca))
   address.password ||=
     process.env.TABMQ_AMQP_PASSWORD || wrong('--url: has a user, but no password. Set TABMQ_AMQP_PASSWORD')

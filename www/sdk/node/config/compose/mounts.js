@@ -4,6 +4,7 @@ import { join, posix, resolve } from 'node:path'
 import { isFile, isFolder, namesIn, readBytes, readText } from '../text-files.js'
 import { UNKNOWN } from './shell-text.js'
 import { isMapping, scalarOf } from './yaml.js'
+import { commentsByName } from '../comments.js'
 
 /** Linux's limit for the length of a path. */
 const PATH_LENGTH_MAX = 4096
@@ -120,10 +121,11 @@ export class ContainerFiles {
    * Reads a text file. Returns undefined if the container gets no such file from this machine.
    * @param {string} path
    * @param {number} [bytesMax]
+   * @param {import('../../../base/text.js').WithoutComments} [withoutComments] for a file whose name may be any
    */
-  read(path, bytesMax) {
+  read(path, bytesMax, withoutComments = commentsByName(path)) {
     const { source, content } = this.locate(path)
-    return content ?? (source === undefined ? undefined : readText(source, bytesMax))
+    return content ?? (source === undefined ? undefined : readText(source, bytesMax, withoutComments))
   }
 
   /**

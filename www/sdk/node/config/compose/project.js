@@ -7,6 +7,7 @@ import { pathIn } from './mounts.js'
 import { projectVariables, withEnvFiles } from './project-files.js'
 import { notSet, serviceOf } from './service.js'
 import { REPLACES, isMapping, listOf, mappingOf, parseYaml, scalarOf } from './yaml.js'
+import { withoutYamlComments } from '../comments.js'
 
 export { within }
 
@@ -72,7 +73,7 @@ export function loadProject(files, env) {
   /** @param {string} path */
   function open(path) {
     if (!opened.has(path)) {
-      const text = readText(path)
+      const text = readText(path, undefined, withoutYamlComments)
       const warn = (/** @type {string} */ sentence) => void warnings.push(`${path}: ${sentence}`)
       const [root = {}, ...later] = within(path, () => parseYaml(text ?? '', warn)).map(mappingOf)
       opened.set(path, text === undefined ? undefined : { path, root, later })

@@ -9,6 +9,7 @@ import { publishedPorts } from './ports.js'
 import { emptyScript } from './shell.js'
 import { restrictsMoreThan, scriptOf, settlesAccess, wordsOf } from './start.js'
 import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
+import { withoutCommentLines, withoutEnvComments, withoutShellComments } from '../comments.js'
 
 /** The most mistakes of one service that get a warning. */
 const MISTAKES_MAX = 20
@@ -104,7 +105,9 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     unset: (/** @type {string} */ variable) => void unset.add(variable),
   }
   for (const { path, required, format } of listOf(keys.env_file).map(mappingOf)) {
-    const text = attempt(() => readText(String(path)))
+    const text = attempt(() =>
+      readText(String(path), undefined, format === 'raw' ? withoutCommentLines : withoutEnvComments),
+    )
     if (text === undefined && required !== 'false') reportMissing('env_file', String(path))
     const parse = format === 'raw' ? parseRawEnvFile : parseEnvFile
     for (const pair of attempt(() => parse(text ?? '', lookup), `${path}: `) ?? []) env.set(...pair)
@@ -256,7 +259,7 @@ function builtBy(
   reportMissing,
 ) {
   const path = resolve(String(context), scalarOf(dockerfile) || 'Dockerfile')
-  const text = scalarOf(inline) || readText(path)
+  const text = scalarOf(inline) || readText(path, undefined, withoutShellComments)
   if (text === undefined) reportMissing('Dockerfile', path)
   return readDockerfile(text ?? '', String(context), valuesOf(args, variables), scalarOf(target))
 }

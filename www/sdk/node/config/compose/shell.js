@@ -5,6 +5,7 @@ import { posix } from 'node:path'
 import { TextError } from '../../../text.js'
 import { BRACED, QUOTED, SUBSTITUTION, parse } from './shell-syntax.js'
 import { UNKNOWN, applyExpansion, evalTest, fieldsOf, linesOf, outputOf, xargsCommands } from './shell-text.js'
+import { commentsByName, withoutShellComments } from '../comments.js'
 
 export { UNKNOWN }
 
@@ -776,7 +777,10 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
       : files.targets.find((target) => target.endsWith(posix.join('/', path)))
     budget -= COMMAND_COST + files.targets.length
     try {
-      const text = mounted === undefined ? undefined : files.read(mounted)
+      const text =
+        mounted === undefined
+          ? undefined
+          : files.read(mounted, undefined, commentsByName(mounted, withoutShellComments))
       budget -= text?.length ?? 0
       return text ?? otherwise
     } catch (error) {

@@ -4,7 +4,7 @@ import { X509Certificate, createPrivateKey } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { runInNewContext } from 'node:vm'
 import { markedEncoding } from '../../../text.js'
-import { textOf } from '../text-files.js'
+import { pemTextOf } from '../text-files.js'
 
 /** @typedef {import('../../security/options.js').Tls} Tls */
 
@@ -25,7 +25,7 @@ const decrypted = new Map()
  */
 export function pemOfStore(bytes, password = '', keyPassword = password) {
   // Stores in JKS and PKCS #12 are binary.
-  if (markedEncoding(bytes) || bytes.includes('-----BEGIN ')) return textOf(bytes)
+  if (markedEncoding(bytes) || bytes.includes('-----BEGIN ')) return pemTextOf(bytes)
   /** @type {typeof import('./keystores.cjs')} */
   const { toPem } = createRequire(import.meta.url)('./keystores.cjs')
   const id = JSON.stringify([bytes.toString('base64'), password, keyPassword])

@@ -1,7 +1,7 @@
 // The URLs of a RabbitMQ target and of management APIs. No error quotes a URL, since it may have a password.
 import { readFileSync } from 'node:fs'
 import { TabmqOptionError } from '../../../base/index.js'
-import { textOf } from '../../config/text-files.js'
+import { pemTextOf } from '../../config/text-files.js'
 
 /**
  * @typedef {object} Login
@@ -41,7 +41,7 @@ export function addressOf(given, ca) {
     const path = query.get(FILES[option])
     if (path !== null && !isSecure) throw new TabmqOptionError('to', `${FILES[option]} needs amqps://`)
     try {
-      if (path !== null) tls[option] = textOf(readFileSync(path))
+      if (path !== null) tls[option] = pemTextOf(readFileSync(path))
     } catch (error) {
       throw new TabmqOptionError('to', `its ${FILES[option]} can't be read: ${error.message}`)
     }
