@@ -151,6 +151,8 @@ const SNAPSHOT = {
     `too few replicas of ${names} are running, so nothing was deleted. Start the brokers that are down`,
   afterReset: () =>
     "the restore failed after the reset had begun, so the cluster's data may be gone or incomplete, and its ACLs changed. Remove this cause, and restore with the option reset again",
+  noAuthorizer: () =>
+    "the snapshot has Kafka's access rules, and this cluster has ports but no authorizer. Start it with the config authorizer.class.name",
   topicsExist: (/** @type {string[]} */ names) =>
     `these topics exist already: ${names.join(', ')}. Delete them, or restore with the option reset`,
   groupsHaveMembers: (/** @type {string[]} */ names) => `these groups have members: ${names.join(', ')}`,

@@ -2,12 +2,16 @@
 // wasm.
 export { ACLS_MAX, ALL_ACLS, aclFilterOf, aclOf } from './acl-spec.js'
 export {
+  ALLOW_EVERYONE,
   ANONYMOUS,
   AUTHORIZER,
+  GUARDS_PORTS,
   SKIPS_AUTHORIZER,
   STANDARD_AUTHORIZER,
+  STRICT_AUTHORIZER,
   UNENFORCED_RULES,
   hasAuthorizer,
+  idlePrincipal,
   superUsersIn,
 } from './authorizer.js'
 export { limitedWarnings, printable } from './limited-warnings.js'

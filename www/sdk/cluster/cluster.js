@@ -1,6 +1,13 @@
 // The brokers of a cluster, in the tab that owns it: opens them from the catalog, and carries out the calls on them.
 import { keepsWhatWorkersLeave } from '../tabmq.js'
-import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
+import {
+  KafkaJSNonRetriableError,
+  STRICT_AUTHORIZER,
+  TabmqOptionError,
+  TabmqStartError,
+  coded,
+  hasAuthorizer,
+} from '../base/index.js'
 import { closingForMany, defaultMemoryBytes, sortConfigs, within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
 import { Kafka, Sends } from '../kafka/index.js'
@@ -44,6 +51,11 @@ export class Cluster {
    * @type {import('./broker-config.js').RunningSettings}
    */
   #settings
+  /**
+   * The stored settings from before `storeAuthorizer`.
+   * @type {import('./settings.js').Settings | null}
+   */
+  #unguardedSettings = null
   #workers
   #refused = new RefusedClients()
   polls = new BrokerPolls(
@@ -415,9 +427,35 @@ export class Cluster {
     return this.#options.acls
   }
 
-  /** Returns to the users of the start. */
-  resetUsers() {
-    return this.#listener.reset()
+  /** Returns to the users and the authorizer of the start. */
+  async resetUsers() {
+    await Promise.all([this.#listener.reset(), this.storeAuthorizer(false)])
+  }
+
+  /** @returns {import('../files/restored-acls.js').Authorization} */
+  authorization() {
+    if (hasAuthorizer(this.#settings.config)) return 'enforced'
+    if (hasAuthorizer(this.settings?.config)) return 'stored'
+    return (this.#options.guardsPorts ?? this.#listener.isOpen) ? 'exposed' : 'none'
+  }
+
+  /**
+   * Brokers get an authorizer only when they start. So for restored access rules, one is stored for the next start, and
+   * no port opens until then. Resolves with the state from before.
+   * @param {boolean} isWanted false takes back an earlier call
+   */
+  async storeAuthorizer(isWanted) {
+    const before = this.authorization()
+    if (isWanted && before === 'none') {
+      const { profile, config } = settle(this.settings, { ...this.#options, config: {} }).settings
+      this.#unguardedSettings = this.settings
+      this.#listener.lacksAuthorizer = true
+      await this.#catalog.keep({ profile, config: { ...config, ...STRICT_AUTHORIZER } }, this.#catalog.fromFiles)
+    } else if (!isWanted && this.#listener.lacksAuthorizer) {
+      await this.#catalog.keep(this.#unguardedSettings, this.#catalog.fromFiles)
+      this.#listener.lacksAuthorizer = false
+    }
+    return before
   }
 
   /** Removes the injected faults, and resumes the paused brokers. */

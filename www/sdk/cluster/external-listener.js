@@ -1,5 +1,5 @@
 // The cluster's ports for Kafka clients outside this process: `listen` in Node, or `attach` in a page.
-import { KafkaJSNonRetriableError, because } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, because } from '../base/index.js'
 import { listen } from '../platform/index.js'
 import { attach } from './attach.js'
 import { HOST_PREFIX, PORT } from './connections.js'
@@ -22,6 +22,9 @@ export class ExternalListener {
    */
   #listening = null
 
+  /** True while the cluster has restored data whose access rules its brokers don't enforce. */
+  lacksAuthorizer = false
+
   /** Ends what `attach` has begun. */
   #detach = () => {}
   #workers
@@ -43,6 +46,10 @@ export class ExternalListener {
     this.#workers = workers
     this.#feed = feed
     this.#closed = closed
+  }
+
+  get isOpen() {
+    return this.#listening !== null
   }
 
   /** Resolves when the ports of the brokers that have started are open. */
@@ -85,6 +92,11 @@ export class ExternalListener {
     if (this.#listening)
       throw new KafkaJSNonRetriableError(
         'The cluster listens already, through `listen` or `attach`; `detach` ends the latter',
+      )
+    if (this.lacksAuthorizer)
+      throw new TabmqOptionError(
+        'config',
+        "the ports stay closed, because a restored snapshot has Kafka's access rules. Set authorizer.class.name",
       )
     return {
       brokers: () => this.#feed.brokers(),

@@ -1,6 +1,7 @@
 // The options of `createCluster`.
 import {
   NAMES_IN_FILES,
+  GUARDS_PORTS,
   SKIPS_AUTHORIZER,
   TEMPORARY,
   TabmqOptionError,
@@ -101,6 +102,7 @@ export function checkOptions(given, storage) {
     hasTestProfile: options.profile && options.profile === 'test',
     namesInFiles,
     skipsAuthorizer: Boolean(given[SKIPS_AUTHORIZER]),
+    guardsPorts: given[GUARDS_PORTS],
     temporary: given[TEMPORARY],
     topics,
     acls: startAcls(options.acls ?? []),

@@ -9,8 +9,6 @@ export const OUTLASTED = Symbol.for('tabmq.outlasted')
 export const KEPT_FOREVER = Symbol.for('tabmq.keptForever')
 /** An option of `restore`: a function that is called if salvage has listed the snapshot's holes. */
 export const SALVAGED = Symbol.for('tabmq.salvaged')
-/** An option of `restore`: a function that replaces the warning that no authorizer enforces the snapshot's ACLs. */
-export const UNENFORCED = Symbol.for('tabmq.unenforced')
 export const FILES = Symbol.for('tabmq.snapshotFiles')
 
 /** The files of a snapshot that stay on the disk, for `restore` in place of the .zip. Their checksums are checked. */

@@ -25,6 +25,8 @@
 //
 // Version 9 also has "acls", a list as `admin.createAcls` takes it. Its journal may have RabbitMQ's topic permissions.
 //
+// Version 10 also has "hasAuthorizer": true. It is written only for a cluster with an authorizer and without ACLs.
+//
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
 import { JOURNAL_TOPIC, TabmqSnapshotError, aclOf, messageOf } from '../base/index.js'
@@ -32,7 +34,7 @@ import { firstRefusedAcl } from './acl-checks.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
-const VERSION = 9
+const VERSION = 10
 const MANIFEST = 'manifest.json'
 const MANIFEST_BYTES_MAX = 64e6
 const FOLDER = 'topics/'
@@ -50,14 +52,17 @@ const FIELDS = [
  *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
  * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
  *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[], outlasted?: string[],
- *   salvaged?: boolean, jobFiles?: JobFile[], acls?: import('../index.js').AclEntry[] }} Manifest
+ *   salvaged?: boolean, jobFiles?: JobFile[], acls?: import('../index.js').AclEntry[],
+ *   hasAuthorizer?: boolean }} Manifest
  * @typedef {{ name: string, id: string, token: string, bytes: number }} JobFile
  * @typedef {import('./topic-files.js').Files} Files
  */
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
-export function written({ positions, jobFiles = [], acls = [], ...rest }) {
-  const fields = { format: FORMAT, version: VERSION, ...rest, positions, jobFiles, acls }
+export function written({ positions, jobFiles = [], acls = [], hasAuthorizer, ...rest }) {
+  // ACLs imply an authorizer, so earlier releases can read all other snapshots.
+  const newest = hasAuthorizer && acls.length === 0 && { version: VERSION, hasAuthorizer }
+  const fields = { format: FORMAT, version: 9, ...rest, positions, jobFiles, acls, ...newest }
   const bytes = new TextEncoder().encode(JSON.stringify(fields, null, 2))
   parseManifest(bytes)
   return { [MANIFEST]: bytes }
@@ -175,6 +180,7 @@ export function parseManifest(bytes) {
     ...since(7, 'missing', ...optional),
     ...since(8, 'jobFiles'),
     ...since(9, 'acls'),
+    ...since(10, 'hasAuthorizer'),
   ]
   const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups', ...newer])
   /** The number of partitions of each topic. @type {Map<string, number>} */
@@ -248,6 +254,7 @@ export function parseManifest(bytes) {
   return {
     ...(jobFiles.length > 0 && { jobFiles }),
     ...(acls.length > 0 && { acls }),
+    ...((acls.length > 0 || found.version > 9) && { hasAuthorizer: true }),
     ...(fields.salvaged && { salvaged: true }),
     ...(outlasted.length > 0 && { outlasted }),
     name: text(fields.name, 'name'),

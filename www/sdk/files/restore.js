@@ -18,7 +18,7 @@ import {
 import { sleep } from '../platform/index.js'
 import { entriesIn, unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
-import { FILES, KEPT_FOREVER, SALVAGED, UNENFORCED } from './command-keys.js'
+import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
 import { configsToRestore, defaultRetention } from './inherited-configs.js'
@@ -27,7 +27,7 @@ import { checkManifestSize, compare, folderOf, read } from './manifest.js'
 import { following } from './own-signal.js'
 import { replaceableTopics } from './replaceable-topics.js'
 import { brokersLimit, checkRestorable, runningBrokers } from './restorable.js'
-import { RestoredAcls, warnOfUnenforced } from './restored-acls.js'
+import { RestoredAcls } from './restored-acls.js'
 import { withoutMembers } from './running-app.js'
 import { forWasm } from './segments.js'
 import { OPTIONS, snapshotAdmin, withAdmin } from './snapshot.js'
@@ -82,6 +82,7 @@ const POLL_MS = 1
  * @property {<T>(refill: ResetHooks<T>) => Promise<T>} reset
  * @property {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
  * @property {() => Promise<import('../index.js').AclEntry[]>} startAcls
+ * @property {import('./restored-acls.js').Authorizer} authorizer
  * @property {import('./unfinished.js').UnfinishedRestores} unfinished
  * @property {() => Promise<number | undefined>} memoryBytes the most that a broker can store, if the cluster is in
  *   memory
@@ -91,7 +92,7 @@ const POLL_MS = 1
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {Uint8Array & { [FILES]?: Topic['files'] }} file or an `UnpackedSnapshot`
  * @param {import('../index.js').RestoreOptions & { [KEPT_FOREVER]?: (topics: string[]) => void,
- *   [SALVAGED]?: () => void, [UNENFORCED]?: (count: number) => void }} given
+ *   [SALVAGED]?: () => void }} given
  * @param {Target} target
  */
 export async function restore(cluster, file, given, target) {
@@ -157,7 +158,7 @@ export async function restore(cluster, file, given, target) {
       if (topic === JOURNAL_TOPIC) jobsWithoutFiles = checkJobFiles(topics[index], jobFiles, !storedAs)
     }
 
-    const acls = new RestoredAcls(cluster, manifest.acls ?? [])
+    const acls = new RestoredAcls(cluster, manifest, target.authorizer)
     await acls.prepare(resets ? await target.startAcls() : undefined, signal)
 
     const began = Date.now()
@@ -179,20 +180,17 @@ export async function restore(cluster, file, given, target) {
         }
         await writer.positions(manifest.positions, began)
         await writer.groups(manifest.groups)
-        const { unenforcedAcls, ...enforced } = await acls.summary(admin)
         const summary = await writer.finish()
         await commit()
 
         if (keptForever.length > 0) given[KEPT_FOREVER]?.(keptForever)
         if (manifest.salvaged) given[SALVAGED]?.()
-        if (unenforcedAcls) (given[UNENFORCED] ?? warnOfUnenforced)(unenforcedAcls)
         const { missing = [], outlasted } = manifest
         warnOfHoles('the snapshot', missing)
         warnOfOutlasted('the snapshot', outlasted ?? [])
         return {
           ...summary,
-          ...enforced,
-          ...(unenforcedAcls && { unenforcedAcls }),
+          ...acls.summary(),
           ...(missing.length > 0 && { missing }),
           ...(outlasted && { outlasted }),
           ...(jobsWithoutFiles > 0 && { jobsWithoutFiles }),

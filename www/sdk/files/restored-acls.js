@@ -1,16 +1,30 @@
-// The ACLs of a snapshot that is being restored. A cluster without an authorizer stores them too, so that its next
-// snapshot has them and an authorizer enforces them later.
-import { ALL_ACLS } from '../base/index.js'
+// The access rules of a snapshot that is being restored. A cluster without an authorizer takes them only if it has no
+// ports, and enforces them from its next start.
+import { TabmqSnapshotError } from '../base/index.js'
 import { excessOfAcls } from './acl-checks.js'
 import { tooLarge } from './room.js'
 import { aclsWithout, changeAcls, storedAcls, withAclsAdmin } from './stored-acls.js'
 
 /** @import { AclEntry } from '../index.js' */
-/** @import { Admin } from '../kafka/index.js' */
+/**
+ * `stored`: the next start has an authorizer. `exposed`: there is none, and ports are open.
+ * @typedef {'enforced' | 'stored' | 'exposed' | 'none'} Authorization
+ */
+/**
+ * See `authorization` and `storeAuthorizer` of `Cluster`.
+ * @typedef {{ state(): Promise<Authorization>, store(isWanted: boolean): Promise<Authorization> }} Authorizer
+ */
 
 export class RestoredAcls {
   #cluster
   #saved
+  /** Only if the snapshot needs one. */
+  #authorizer
+  /**
+   * As `write` has found it.
+   * @type {Authorization | undefined}
+   */
+  #found
   /**
    * Those that the cluster would not have without the snapshot.
    * @type {AclEntry[]}
@@ -19,19 +33,22 @@ export class RestoredAcls {
 
   /**
    * @param {import('./stored-acls.js').Cluster} cluster
-   * @param {AclEntry[]} saved
+   * @param {import('./manifest.js').Manifest} manifest
+   * @param {Authorizer} authorizer
    */
-  constructor(cluster, saved) {
+  constructor(cluster, { acls = [], hasAuthorizer }, authorizer) {
     this.#cluster = cluster
-    this.#saved = aclsWithout(saved)
+    this.#saved = aclsWithout(acls)
+    this.#authorizer = hasAuthorizer ? authorizer : undefined
   }
 
   /**
-   * Rejects if they don't fit. The cluster's own count even with a reset, which removes them last.
+   * Rejects if they can't hold or don't fit. The cluster's own count even with a reset, which removes them last.
    * @param {AclEntry[]} [afterReset] those to which a reset returns, if the restore begins with one
    * @param {AbortSignal} [signal]
    */
   async prepare(afterReset, signal) {
+    refuseIfExposed(await this.#authorizer?.state())
     if (this.#saved.length === 0) return
     const stored = await storedAcls(this.#cluster, { signal })
     const excess = excessOfAcls(aclsWithout([stored, afterReset ?? [], this.#saved].flat()))
@@ -39,12 +56,15 @@ export class RestoredAcls {
     this.#added = aclsWithout(this.#saved, afterReset ?? stored)
   }
 
-  write() {
-    return this.#change({ add: this.#added })
+  async write() {
+    this.#found = await this.#authorizer?.store(true)
+    refuseIfExposed(this.#found)
+    await this.#change({ add: this.#added })
   }
 
-  undo() {
-    return this.#change({ remove: this.#added })
+  async undo() {
+    await this.#change({ remove: this.#added })
+    if (this.#found === 'none') await this.#authorizer?.store(false)
   }
 
   /** @param {Parameters<typeof changeAcls>[1]} change */
@@ -52,26 +72,14 @@ export class RestoredAcls {
     if (this.#added.length > 0) await withAclsAdmin(this.#cluster, (admin) => changeAcls(admin, change))
   }
 
-  /**
-   * @param {Admin} admin an ordinary client, which brokers without an authorizer refuse
-   * @returns {Promise<Pick<import('../index.js').RestoreSummary, 'acls' | 'unenforcedAcls'>>}
-   */
-  async summary(admin) {
+  /** @returns {Pick<import('../index.js').RestoreSummary, 'acls' | 'unenforcedAcls'>} */
+  summary() {
     const count = this.#saved.length
-    if (count === 0) return {}
-    try {
-      await admin.describeAcls({ ...ALL_ACLS, ...this.#saved[0] })
-      return { acls: count }
-    } catch (error) {
-      if (error?.type !== 'SECURITY_DISABLED') throw error
-      return { unenforcedAcls: count }
-    }
+    return count === 0 ? {} : { [this.#found === 'enforced' ? 'acls' : 'unenforcedAcls']: count }
   }
 }
 
-/** @param {number} count */
-export function warnOfUnenforced(count) {
-  console.warn(
-    `tabmq: the snapshot's ACLs (${count}) are stored but not enforced, so every client has all rights. To enforce them, set the config authorizer.class.name.`,
-  )
+/** @param {Authorization | undefined} state */
+function refuseIfExposed(state) {
+  if (state === 'exposed') throw new TabmqSnapshotError('noAuthorizer', {})
 }

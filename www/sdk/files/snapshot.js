@@ -94,11 +94,12 @@ export const snapshotAdmin = (cluster) => cluster.kafka({ clientId: 'tabmq-snaps
  * @param {import('../index.js').SnapshotOptions} given
  * @param {HoldQueues} holdQueues
  * @param {import('./unfinished.js').UnfinishedRestores} restores
+ * @param {import('./restored-acls.js').Authorizer} authorizer
  */
-export function takeSnapshot(cluster, given, holdQueues, restores) {
+export function takeSnapshot(cluster, given, holdQueues, restores, authorizer) {
   const { signal } = check(given, OPTIONS)
   return restores.undisturbed(
-    (combinedSignal) => saveCluster(cluster, { ...given, signal: combinedSignal }, holdQueues),
+    (combinedSignal) => saveCluster(cluster, { ...given, signal: combinedSignal }, holdQueues, authorizer),
     signal,
   )
 }
@@ -107,8 +108,9 @@ export function takeSnapshot(cluster, given, holdQueues, restores) {
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {any} given
  * @param {HoldQueues} holdQueues
+ * @param {import('./restored-acls.js').Authorizer} authorizer
  */
-function saveCluster(cluster, given, holdQueues) {
+function saveCluster(cluster, given, holdQueues, authorizer) {
   return withAdmin(cluster, given, async ({ admin, signal, tell: reportProgress }) => {
     const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
     checkNoRestore([...ids.keys()])
@@ -204,6 +206,7 @@ function saveCluster(cluster, given, holdQueues) {
       jobFiles,
       // They are read last, so that no saved record is newer than its ACLs.
       acls: await storedAcls(cluster, { signal }),
+      hasAuthorizer: ['enforced', 'stored'].includes(await authorizer.state()),
       ...(outlasted.length > 0 && { outlasted }),
     }
 

@@ -118,7 +118,9 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
       })
     : []
 
-  const manifest = manifestOf({ name, brokers: stored.brokers.length, ...contents, jobFiles }, holes)
+  // The catalog may be too damaged to parse.
+  const hasAuthorizer = /"authorizer\.class\.name": ?"\s*[^"\s]/.test(stored.catalog ?? '')
+  const manifest = manifestOf({ name, brokers: stored.brokers.length, ...contents, jobFiles, hasAuthorizer }, holes)
   for (const [path, bytes] of Object.entries(manifest)) await zip.add(path, bytes.slice())
   await zip.end()
 

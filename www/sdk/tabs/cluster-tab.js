@@ -552,11 +552,17 @@ export class ClusterTab {
     }
   }
 
+  /** @type {import('../files/restored-acls.js').Authorizer} */
+  #authorizer = {
+    state: async () => this.#ownership.command('authorization'),
+    store: async (isWanted) => this.#ownership.command('storeAuthorizer', isWanted),
+  }
+
   /** Saves all topics, groups and durable queues in one file. @type {Api['snapshot']} */
   async snapshot(options = {}) {
     if (this.#queueLink.aheadMs)
       console.warn("tabmq: after advanceTime, a snapshot's TTLs and delays end that much later where it is restored")
-    return takeSnapshot(this, options, this.#holdQueues, this.#unfinished)
+    return takeSnapshot(this, options, this.#holdQueues, this.#unfinished, this.#authorizer)
   }
 
   /** Creates what a snapshot contains. @type {Api['restore']} */
@@ -570,6 +576,7 @@ export class ClusterTab {
       reset: (refill) => this.#resetWith(refill),
       startTopics: this.#startTopics,
       startAcls: () => this.#startAcls(),
+      authorizer: this.#authorizer,
       unfinished: this.#unfinished,
       memoryBytes: async () => {
         if (this.#isStored) return undefined

@@ -26,6 +26,8 @@ export const COMMANDS = Object.freeze({
   folderUsage: 10000,
   memoryBytes: 10000,
   startAcls: 10000,
+  authorization: 10000,
+  storeAuthorizer: 35000,
   resetUsers: 35000,
   endFaults: 10000,
   noteDeletedTopics: 10000,

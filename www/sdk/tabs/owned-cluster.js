@@ -104,6 +104,8 @@ export class OwnedCluster {
       detach: () => cluster.detach(),
       destroy,
       startAcls: () => cluster.startAcls(),
+      authorization: () => cluster.authorization(),
+      storeAuthorizer: (isWanted) => cluster.storeAuthorizer(isWanted),
       resetUsers: () => cluster.resetUsers(),
       endFaults: () => cluster.endFaults(),
       noteDeletedTopics: (topics) => cluster.noteDeletedTopics(topics),

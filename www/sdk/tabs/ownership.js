@@ -829,7 +829,8 @@ export class Ownership {
    * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' | 'pause' |
    *   'resume' | 'detach' | 'holdQueues' | 'progress' | 'faults' | 'resetUsers' | 'acceptLoss' | 'hideQueueTopics' |
-   *   'holdClients' | 'memoryBytes' | 'endFaults' | 'noteDeletedTopics' | 'empty' | 'nextTurn' | 'startAcls'} name
+   *   'holdClients' | 'memoryBytes' | 'endFaults' | 'noteDeletedTopics' | 'empty' | 'nextTurn' | 'startAcls' |
+   *   'authorization' | 'storeAuthorizer'} name
    * @param {...any} args
    */
   command(name, ...args) {

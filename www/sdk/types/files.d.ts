@@ -62,7 +62,7 @@ export interface RestoreSummary {
   renumbered: string[]
   /** Only if the snapshot has ACLs and the cluster enforces them: their number. */
   acls?: number
-  /** Their number if the cluster has no `authorizer.class.name`. It stores them, but every client has all rights. */
+  /** Their number if the cluster has no `authorizer.class.name`. It opens no port until it starts with one. */
   unenforcedAcls?: number
   /** Only if the saved cluster had lost records to damage: their old offsets. `to` is exclusive, or null if unknown. */
   missing?: { topic: string; partition: number; from: number; to: number | null }[]

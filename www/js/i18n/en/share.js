@@ -26,6 +26,7 @@ export default {
   'share.nothingLeft': 'Everything that had been created so far was deleted.',
   'share.neither': '{name} has neither a {manifest} (a cluster) nor .log files (a topic).',
   'share.topicThere': 'Topic {topic} already exists.',
+  'share.snapshot.noAuthorizer': '{name} has access rules, which the ports of this cluster would not enforce.',
   'share.snapshot.topicsExist': 'This cluster already has topics with these names: {names}.',
   'share.snapshot.groupsHaveMembers': 'These groups have members in this cluster: {names}.',
   'share.snapshot.zip': '{name}: {detail}.',

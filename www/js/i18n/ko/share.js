@@ -25,6 +25,7 @@ export default {
   'share.nothingLeft': '그때까지 만든 것은 모두 다시 삭제했습니다.',
   'share.neither': '{name} 파일에는 {manifest}(클러스터)도 .log 파일(토픽)도 없습니다.',
   'share.topicThere': '{topic} 토픽이 이미 있습니다.',
+  'share.snapshot.noAuthorizer': '{name}에는 접근 규칙이 있지만 이 클러스터의 포트는 이를 적용하지 않습니다.',
   'share.snapshot.topicsExist': '이 클러스터에 같은 이름의 토픽이 이미 있습니다: {names}.',
   'share.snapshot.groupsHaveMembers': '이 클러스터에서 다음 그룹에 멤버가 있습니다: {names}.',
   'share.snapshot.zip': '{name}: {detail}.',

@@ -13,6 +13,7 @@ import {
   abortSignal,
   aclFilterOf,
   aclOf,
+  idlePrincipal,
   anything,
   brokerOf,
   by,
@@ -740,6 +741,8 @@ export class Admin {
   async createAcls(given) {
     const { acl: entries } = this.#optionsOf('createAcls', given, ['acl'])
     for (const acl of aclRequests(entries, 'acl', aclOf)) await this.#call('createAcls', { acl })
+    const idle = new Set(entries.flatMap(({ principal }) => idlePrincipal(principal, 'an ACL') ?? []))
+    for (const fact of [...idle].slice(0, 5)) console.warn(`tabmq: ${fact}. Write one principal, such as User:ann`)
     return true
   }
 

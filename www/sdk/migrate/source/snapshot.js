@@ -1,7 +1,7 @@
 // A snapshot as the source of a migration: it is restored into a temporary cluster.
 import { TabmqSnapshotError } from '../../base/index.js'
 import { entriesIn } from '../../zip/index.js'
-import { SALVAGED, UNENFORCED, UnpackedSnapshot, checkManifestSize, describeHoles } from '../../files/index.js'
+import { SALVAGED, UnpackedSnapshot, checkManifestSize, describeHoles } from '../../files/index.js'
 import { openTemporaryCluster } from './temporary-cluster.js'
 
 const NO_DEFAULTS = 'A snapshot has no broker configs. Its topics have the configs that it has saved for them.'
@@ -33,7 +33,7 @@ export async function openSnapshotSource(snapshot, { signal, reportProgress }) {
     let isSalvaged = false
     const { missing = [] } = await cluster.restore(/** @type {Uint8Array} */ (files ?? bytes), {
       signal,
-      ...{ [SALVAGED]: () => (isSalvaged = true), [UNENFORCED]: () => {} },
+      ...{ [SALVAGED]: () => (isSalvaged = true) },
       onProgress: ({ phase, topic }) =>
         reportProgress(`${phase === 'checking' ? 'checking' : 'unpacking'} topic ${topic} of the snapshot`),
     })

@@ -1,8 +1,8 @@
 // The authorizer of one start of `npx tabmq`. It may come from a file, from a flag or from the data folder.
-import { AUTHORIZER, STANDARD_AUTHORIZER } from '../../base/index.js'
+import { AUTHORIZER, STANDARD_AUTHORIZER, STRICT_AUTHORIZER } from '../../base/index.js'
+import { refuse } from '../../tools/index.js'
 import { brokersAuthorizer, unenforcedIn } from '../config/authorization.js'
 import { configNamed } from '../config/config-names.js'
-import { ALLOW_EVERYONE } from '../config/services/kafka-authorizer.js'
 import { byName } from '../config/services/kafka-configs.js'
 import { storedIn } from '../folder/read-folder.js'
 
@@ -10,16 +10,28 @@ import { storedIn } from '../folder/read-folder.js'
 /** @typedef {[name: string, value: string | null][]} Configs */
 
 /**
- * Why tabmq can't enforce Kafka's authorization in this start, as a clause that follows "because".
+ * Why tabmq can't enforce Kafka's authorization in this start, as a clause that follows "because". It refuses to load
+ * a snapshot whose rules would not hold, before anything has started.
  * @param {Plan | undefined} plan
  * @param {Configs} configFlags
  * @param {string | undefined} dataDir
+ * @param {{ snapshot?: { hasAuthorizer?: boolean } | null, insecure?: boolean }} [flags]
  */
-export function unenforcedOf(plan, configFlags, dataDir) {
+export function unenforcedOf(plan, configFlags, dataDir, { snapshot, insecure } = {}) {
   if (plan?.unenforced) return plan.unenforced
   const given = byName([...(plan?.configs ?? []), ...configFlags].map(([name, value]) => [name, value ?? '']))
   const cause = unenforcedIn([given, ...(plan?.brokers ?? []).map(({ config }) => config)])
-  return cause && brokersAuthorizer(given[AUTHORIZER] ?? keptAuthorizer(plan, dataDir)) ? cause : undefined
+  const isOn = () => brokersAuthorizer(given[AUTHORIZER] ?? keptAuthorizer(plan, dataDir))
+  if (cause && isOn()) return cause
+  if (!snapshot?.hasAuthorizer || brokersAuthorizer(given[AUTHORIZER] ?? '')) return undefined
+
+  const lack = "the snapshot has Kafka's access rules, and this start names no authorizer"
+  if (insecure) return lack
+  if (isOn()) return undefined
+  return refuse(
+    `--load: ${lack}. Add --config ${AUTHORIZER}=${STANDARD_AUTHORIZER} with your super.users, or use --insecure-ports to open the ports without these rules, for this machine only`,
+    2,
+  )
 }
 
 /**
@@ -41,6 +53,6 @@ function keptAuthorizer(plan, dataDir) {
  * @param {Configs} configs
  */
 export function withSubstituteAuthorizer(configs) {
-  const others = configs.filter(([name]) => ![AUTHORIZER, ALLOW_EVERYONE].includes(configNamed(name)))
-  return { ...Object.fromEntries(others), [AUTHORIZER]: STANDARD_AUTHORIZER, [ALLOW_EVERYONE]: 'false' }
+  const others = configs.filter(([name]) => !Object.hasOwn(STRICT_AUTHORIZER, configNamed(name)))
+  return { ...Object.fromEntries(others), ...STRICT_AUTHORIZER }
 }

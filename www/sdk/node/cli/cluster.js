@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
 import {
+  GUARDS_PORTS,
   IF_MISSING,
   JOURNAL_TOPIC,
   NAMES_IN_FILES,
@@ -76,7 +77,7 @@ if (version) {
 const misplacedFlag = journal === undefined ? undefined : FOR_BROKERS.find((option) => option in values)
 if (misplacedFlag) refuse(`--${misplacedFlag}: can't be used with --journal, which starts no brokers`, 2)
 if (values['config-file']) holdWarnings()
-else if (values['insecure-ports'] && !values.config && !values['data-dir'])
+else if (values['insecure-ports'] && !['config', 'data-dir', 'load', 'control-port'].some((name) => name in values))
   console.warn('tabmq: --insecure-ports has no effect without --config-file')
 
 const configFlags = configFlagsOf(values)
@@ -119,7 +120,7 @@ const rabbitmqVersion = chooseRabbitmqVersion(
   access.started.flatMap(({ namedVersion = [] }) => namedVersion),
 )
 const isSeparate = separatesKafka(wholePlan, flags, listeners !== undefined)
-const unenforced = unenforcedOf(plan, configFlags, dataDir)
+const unenforced = unenforcedOf(plan, configFlags, dataDir, { snapshot, insecure: flags.insecure })
 
 const flagDefinitions = values.definitions === undefined ? [] : [readDefinitions(values.definitions)]
 const definitions = [
@@ -261,7 +262,7 @@ async function runCluster() {
     rabbitmqVersion: rabbitmqVersion.version,
     config: configs,
     ...{ [NAMES_IN_FILES]: plan?.brokers.length ? fileConfigs?.map(([name]) => configNamed(name)) : undefined },
-    ...{ [SKIPS_AUTHORIZER]: skipsAuthorizer },
+    ...{ [SKIPS_AUTHORIZER]: skipsAuthorizer, [GUARDS_PORTS]: !(flags.insecure && isLoopback(host)) },
     // As in Docker, a command that creates a topic leaves an existing one as it is.
     topics: [...(plan?.topics ?? []).map((spec) => ({ ...spec, [IF_MISSING]: true })), ...(values.topic ?? [])],
     acls: plan?.acls,

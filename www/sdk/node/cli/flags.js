@@ -239,7 +239,7 @@ export const CLUSTER = {
     ),
     'tls-key': single('FILE', "The certificate's private key, in PEM format."),
     'insecure-ports': toggle(
-      "Opens the ports of `--config-file` even if tabmq can't enforce their login, TLS or access rules. Only this machine can reach them.",
+      "Opens ports even if tabmq can't enforce the login, TLS or access rules of a config file or a snapshot. Only this machine can reach them.",
     ),
 
     ...FOR_QUEUES,

@@ -29,7 +29,8 @@ export async function snapshotToLoad(path, isStored) {
     const file = new SnapshotFile(path, copy)
     const restore = await restorerOf(file, isStored)
     const checkAgain = async () => (isCopied ? restore : restorerOf(file, isStored))
-    return { entries: file.entries, topics: (await manifestOf(file)).topics, restore, checkAgain }
+    const { topics, hasAuthorizer } = await manifestOf(file)
+    return { entries: file.entries, topics, hasAuthorizer, restore, checkAgain }
   } catch (error) {
     return refuse(`--load: ${printable(error.message.includes(path) ? error.message : `${path}: ${error.message}`)}`, 2)
   }

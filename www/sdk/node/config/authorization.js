@@ -1,5 +1,5 @@
 // Tells whether tabmq can enforce the authorization that broker configs ask for.
-import { AUTHORIZER, STANDARD_AUTHORIZER } from '../../base/index.js'
+import { AUTHORIZER, STANDARD_AUTHORIZER, idlePrincipal } from '../../base/index.js'
 import { principalMapping } from '../ports/kafka/principal-mapping.js'
 
 /** Kafka's own authorizers, which decide alike. */
@@ -39,12 +39,11 @@ export const idleSuperUsers = (config) =>
   String(config['super.users'] ?? '')
     .split(';')
     .map((entry) => entry.trim())
-    .filter((entry) => entry && (!/^User:\S/.test(entry) || /[,\s]User:/.test(entry)))
+    .flatMap((entry) => {
+      const fact = entry && idlePrincipal(entry, 'super.users')
+      return fact ? { entry, warning: `${fact}. Write the list as User:ann;User:bob, without a comment` } : []
+    })
     .slice(0, SUPER_USER_WARNINGS_MAX)
-    .map((entry) => ({
-      entry,
-      warning: `${JSON.stringify(entry.slice(0, NAME_LENGTH_MAX))} in super.users matches no user. Write the list as User:ann;User:bob`,
-    }))
 
 /**
  * Why tabmq might decide otherwise than Kafka, as a clause that follows "because". It is for a cluster that has an

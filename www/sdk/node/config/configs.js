@@ -27,7 +27,9 @@ export function sortConfigs(given) {
   // JavaScript's undefined is no class. The brokers refuse it, as they do for other configs.
   if (forBrokers[AUTHORIZER] && forBrokers[AUTHORIZER] !== 'undefined')
     forBrokers[AUTHORIZER] = brokersAuthorizer(forBrokers[AUTHORIZER])
-  if (forBrokers[AUTHORIZER]) for (const { warning } of idleSuperUsers(forBrokers)) console.warn(`tabmq: ${warning}`)
+  // A data folder may have the authorizer.
+  if (forBrokers[AUTHORIZER] !== '')
+    for (const { warning } of idleSuperUsers(forBrokers)) console.warn(`tabmq: ${warning}`)
   const all = asObject(entries)
   return { forBrokers, all: Object.defineProperty(all, UNENFORCED_RULES, { value: unenforcedIn([all]) }) }
 }

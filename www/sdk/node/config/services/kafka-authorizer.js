@@ -1,12 +1,11 @@
 // The authorizer of a file's Kafka services, which are one cluster here.
-import { AUTHORIZER, STANDARD_AUTHORIZER, superUsersIn } from '../../../base/index.js'
+import { ALLOW_EVERYONE, AUTHORIZER, STANDARD_AUTHORIZER, superUsersIn } from '../../../base/index.js'
 import { brokersAuthorizer, idleSuperUsers, unenforcedIn } from '../authorization.js'
 import { configNamed } from '../config-names.js'
 
 /** @typedef {import('./kafka.js').Broker} Broker */
 
 const SUPER_USERS = 'super.users'
-export const ALLOW_EVERYONE = 'allow.everyone.if.no.acl.found'
 export const AUTHORIZER_CONFIGS = [AUTHORIZER, SUPER_USERS, ALLOW_EVERYONE]
 /** Finds those configs in a script, under Kafka's names or as variables. */
 const IN_SCRIPT = new RegExp(
