@@ -135,6 +135,10 @@ test('the queue samples warn, read a topic, shovel and block a publisher', LIMIT
   await connection.close()
 })
 
+test('the sample for a queue client with users logs in', LIMIT, async (t) => {
+  await assert.doesNotReject(run(t, sampleWith('docs/node/access.md', 'amqplib')))
+})
+
 test('the sample for topic permissions restricts ann', LIMIT, async (t) => {
   const cluster = await open(t, ONE_BROKER)
   await run(t, sampleWith(RABBITMQ, 'topic-permissions'), { queues: await openQueues(cluster) })

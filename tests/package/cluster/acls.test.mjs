@@ -51,11 +51,22 @@ test('an undefined authorizer is refused, and super users that match nobody get 
   const warn = t.mock.method(console, 'warn', () => {})
   const config = {
     'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
-    'super.users': 'User:a,User:b;c;User:d',
+    'super.users': 'User:a,User:b;c;User:d;User:CN=e,O=f g;User:*;User:h # admins',
   }
   await start(t, { config })
   const named = warn.mock.calls.flatMap(({ arguments: [text] }) => /"(.*)" in super.users/.exec(text)?.[1] ?? [])
-  assert.deepEqual(named, ['User:a,User:b', 'c'])
+  assert.deepEqual(named, ['User:a,User:b', 'c', 'User:*', 'User:h # admins'])
+})
+
+test('an ACL whose principal matches nobody is stored, with a warning', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
+  const denial = (principal) => ({ ...acl(LATER), principal })
+  const idle = ['user:bob', 'User: bob', 'User:bob ', 'User:ann,bob', 'User:app-*', 'User:CN=a, O=b', 'User:"bob"']
+  const cluster = await start(t, { acls: [denial(idle[0])] })
+  for (const principal of [...idle.slice(1), 'User:*', 'User:CN=a,O=b\\, c=d', 'User:Jo Smith'])
+    await adminOf(cluster).createAcls({ acl: [denial(principal)] })
+  const named = warn.mock.calls.map(({ arguments: [text] }) => JSON.parse(/(".*") in an ACL matches no/.exec(text)[1]))
+  assert.deepEqual([named, (await aclsOf(cluster)).length], [idle, 10])
 })
 
 test('a start that refuses one of its ACLs stores none', async (t) => {
@@ -171,25 +182,55 @@ test('a topic that is closed before and after is never open during a reset or a 
   assert.deepEqual([...answers], ['TOPIC_AUTHORIZATION_FAILED'])
 })
 
-test('a cluster without an authorizer keeps restored ACLs, and says that they protect nothing', async (t) => {
-  const file = await protectedSnapshot(t)
-  const warn = t.mock.method(console, 'warn', () => {})
+/** Snapshots in which an anonymous client can't read `pay`: with an ACL, with none, and salvaged with none. */
+async function protectedSnapshots(t) {
   const dataDir = scratch(t)
-  const unguarded = await start(t, { dataDir, config: {} })
-  const summary = await unguarded.restore(file)
-  assert.deepEqual([summary.acls, summary.unenforcedAcls], [undefined, 1])
-  assert.match(String(warn.mock.calls[0].arguments), /stored but not enforced.*authorizer\.class\.name/)
-  await assert.rejects(aclsOf(unguarded), { type: 'SECURITY_DISABLED' })
+  const source = await start(t, { dataDir, topics: ['pay'] })
+  await sendTo(source.kafka().producer(), 'pay', 'salary')
+  const withoutAcls = await source.snapshot()
+  await source.close()
+  return [await protectedSnapshot(t), withoutAcls, (await salvage({ dataDir })).file]
+}
 
-  const savedAcls = async (cluster) => JSON.parse(strFromU8(unzipSync(await cluster.snapshot())['manifest.json'])).acls
-  assert.deepEqual(await savedAcls(unguarded), [acl(LATER)])
-  await unguarded.reset()
-  assert.deepEqual(await savedAcls(unguarded), [])
+test('a cluster without an authorizer restores protected data whole, and opens no port until it has one', async (t) => {
+  for (const [at, file] of (await protectedSnapshots(t)).entries()) {
+    const dataDir = scratch(t)
+    const unguarded = await start(t, { dataDir, config: {} })
+    const { records, acls, unenforcedAcls } = await unguarded.restore(file, { reset: at === 1 })
+    assert.deepEqual([records, acls, unenforcedAcls], [1, undefined, at === 0 ? 1 : undefined])
+    await assert.rejects(unguarded.listen({ amqpPort: 0 }), /the ports stay closed, because a restored snapshot/)
+    const copy = await unguarded.snapshot()
+    assert.equal(JSON.parse(strFromU8(unzipSync(copy)['manifest.json'])).acls.length, unenforcedAcls ?? 0)
+    await unguarded.close()
 
-  await unguarded.restore(file)
-  await unguarded.close()
-  const guarded = await start(t, { dataDir, config: OPEN_BY_DEFAULT })
-  await assert.rejects((await anonymous(t, guarded)).exportTopic('pay'), { type: 'TOPIC_AUTHORIZATION_FAILED' })
+    const next = await start(t, { dataDir, config: {} })
+    await assert.rejects((await anonymous(t, next)).exportTopic('pay'), { type: 'TOPIC_AUTHORIZATION_FAILED' })
+
+    const listening = await start(t, { config: {}, topics: ['mine'] })
+    await listening.listen()
+    const page = await joinCluster(await listening.ui())
+    defer(t, () => page.close())
+    await assert.rejects(listening.restore(file), { why: 'noAuthorizer' })
+    await assert.rejects(page.restore(copy, { reset: true }), { why: 'noAuthorizer' })
+    assert.deepEqual(await adminOf(listening).listTopics(), ['mine'])
+  }
+})
+
+test('a failed restore and a reset leave a cluster without an authorizer as it was', async (t) => {
+  const file = await protectedSnapshot(t)
+  const aborting = new AbortController()
+  const onProgress = ({ phase }) => phase === 'writing' && aborting.abort()
+  for (const change of [
+    (cluster) => assert.rejects(cluster.restore(file, { onProgress, signal: aborting.signal }), { name: 'AbortError' }),
+    (cluster) => cluster.restore(file).then(() => cluster.reset()),
+  ]) {
+    const dataDir = scratch(t)
+    const cluster = await start(t, { dataDir, config: {} })
+    await change(cluster)
+    await cluster.listen()
+    await cluster.close()
+    assert.deepEqual((await start(t, { dataDir, config: {} })).settings?.config, {})
+  }
 })
 
 test('a snapshot with a wrong ACL is refused before the reset', async (t) => {

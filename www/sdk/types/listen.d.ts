@@ -86,7 +86,7 @@ export type Addresses = string[] & {
   protocols?: Record<string, SecurityProtocol>
   /** Such as 'http://127.0.0.1:8081'. */
   registryUrl?: string
-  /** Such as 'amqp://127.0.0.1:5672'. */
+  /** Such as 'amqp://127.0.0.1:5672'. With `users`, add a login to it. */
   amqpUrl?: string
   /** Such as 'http://127.0.0.1:15672'. */
   managementUrl?: string

@@ -1,7 +1,7 @@
 // Restricted users at each port of a cluster with an authorizer.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
@@ -321,6 +321,62 @@ test('a data folder keeps its authorizer, also against the queues of an earlier 
     await Promise.all(['GET /ready', 'GET /snapshot'].map((route) => statusOf(run.at.control, 'ann:p', route))),
     [200, 403],
   )
+})
+
+test("a snapshot's rules hold after --load and at the control port, unless --insecure-ports lifts them", async (t) => {
+  const source = await open(t, {
+    brokers: 1,
+    config: AUTHORIZER,
+    topics: ['orders', 'salaries'],
+    acls: [allow('ann', WRITE, 'orders')],
+  })
+  const folder = folderWith(t, {})
+  const [zip, data] = ['backup.zip', 'data'].map((name) => join(folder, name))
+  const file = await source.snapshot()
+  writeFileSync(zip, file)
+  const flags = ['--user', 'ann:p', '--data-dir', data, '--load', zip]
+  const topicsIn = async (run) => {
+    const { topics, admin } = clientAt(t, run.at['Kafka SASL_PLAINTEXT'], 'ann')
+    return topics().finally(() => admin.disconnect().then(run.stop))
+  }
+
+  const refused = tabmq(t, '--port', '0', ...flags)
+  await refused.closed
+  assert.match(
+    refused.printed.err,
+    /--load: the snapshot has Kafka's access rules.*authorizer.class.name.*--insecure-ports/,
+  )
+  assert.deepEqual([refused.child.exitCode, existsSync(data)], [2, false])
+  assert.deepEqual(await topicsIn(await start(t, ...flags, '--insecure-ports')), ['orders', 'salaries'])
+  assert.deepEqual(await topicsIn(await start(t, ...flags)), ['orders'])
+
+  // Kafka has no port here, but its topics are streams.
+  const compose = folderWith(t, { 'compose.yml': { services: { mq: { image: 'rabbitmq:4', ports: ['5672'] } } } })
+  async function upload(...more) {
+    const { at } = await start(t, '--config-file', compose, '--control-port', '0', ...more)
+    return statusOf(at.control, '', 'POST /restore', file.slice().buffer)
+  }
+  assert.deepEqual([await upload(), await upload('--insecure-ports')], [400, 200])
+})
+
+test("a restore keeps RabbitMQ's permissions and topic permissions", async (t) => {
+  const source = await open(t, { brokers: 1, config: {} })
+  const ann = { user: 'ann', vhost: '/' }
+  const definitions = {
+    users: [{ name: 'ann', password: 'p', tags: [] }],
+    permissions: [{ ...ann, configure: '^$', write: '.*', read: '^$' }],
+    topic_permissions: [{ ...ann, exchange: 'amq.topic', write: '^ann', read: '' }],
+  }
+  await openQueues(source, { definitions })
+  const target = await open(t, { brokers: 1, config: {} })
+  const { amqpUrl } = await target.listen({ amqpPort: 0 })
+  await target.restore(await source.snapshot(), { reset: true })
+
+  const channel = async () => (await client(t, `amqp://ann:p@${hostOf(amqpUrl)}`)).channel
+  await assert.rejects((await channel()).assertQueue('q'), /ACCESS_REFUSED/)
+  const publishing = await channel()
+  publishing.publish('amq.topic', 'bob', Buffer.from('a value'))
+  await assert.rejects(publishing.waitForConfirms())
 })
 
 test('User:ANONYMOUS as a super user opens the control port only beside a listener without a login', async (t) => {

@@ -65,16 +65,14 @@ test('the flags of kafka-acls give the ACLs that the tool would add', (t) => {
   })
 })
 
-test('a command that is not applied is named with its ACLs', (t) => {
+test('a command that is not applied and could only grant is named, and leaves the ports open', (t) => {
   const line = `${ADD} --allow-principal User:a --topic t`
   for (const [script, warning] of /** @type {[string, RegExp][]} */ ([
     [
       `if curl -s vault; then ${line}; fi`,
-      /gets there. These ACLs may be missing: --allow-principal User:a --topic t$/,
+      /^ACLs may be missing .* init \(--allow-principal User:a --topic t\), .* gets there$/,
     ],
-    [`${line} --group $(whoami)`, /would tell a value.*--group …$/],
-    [`${line} $(cat /more)`, /would tell all its flags/],
-    [`${line} --allow User:b`, /ambiguous/],
+    [`${line} --group $(whoami)`, /--group …\), .* would tell a value$/],
     [`${line} --operation Read,Write`, /no operation 'Read,Write'/],
     [`${line} --operation Write --group g`, /does not apply to --group/],
     [`${line} --producer --operation Read`, /a role takes neither/],
@@ -85,19 +83,14 @@ test('a command that is not applied is named with its ACLs', (t) => {
     [`${line} --group ''`, /name is empty/],
     [`${line} --group`, /--group has no value/],
     [`${ADD} --topic t`, /lacks a principal/],
-    [line.replace('--add', ''), /no action, such as --add.*--allow-principal User:a --topic t$/],
-    [line.replace('--add', '—add'), /a dash in place of --/],
-    [line.replaceAll('--', '–'), /a dash in place of --/],
-    [line.replace('--add', '\n--add'), /should end in a backslash.*--allow-principal User:a --topic t$/],
+    [line.replace('--add', ''), /no action, such as --add$/],
     [
       `${ADD}${Array.from({ length: 320 }, (_, at) => ` --topic ${at} --allow-principal U:${at}`).join('')}`,
       /more than 100000/,
     ],
-    ['/scripts/acls.sh', /any ACLs that init adds in \/scripts\/acls.sh are missing/],
-    ['f() { f; f; }; f', /can't read all commands of init, so any ACLs/],
   ])) {
-    const { acls, warnings } = withScript(t, script)
-    assert.equal(acls, '', script)
+    const { acls, unenforced, warnings } = withScript(t, script)
+    assert.deepEqual([acls, unenforced], ['', undefined], script)
     assert.ok(
       warnings.some((one) => warning.test(one)),
       `${script}: ${warnings}`,
@@ -110,21 +103,13 @@ test('a command that is not applied is named with its ACLs', (t) => {
   })
 })
 
-test('a line with a slip adds what the tool would add, and gets a warning', (t) => {
-  const line = `${ADD} --allow-principal User:a --topic t`
-  for (const [rest, warning] of /** @type {[string, RegExp][]} */ ([
-    [' hunter2', /a word after --topic belongs to no flag.*adds only these ACLs: --allow-principal User:a --topic t$/],
-    [' —operation Read', /a dash in place of --/],
-    [' \\ \n  --topic u', /with no space after it.*--topic t u$/],
-    ['\n  --operation Read\n  --group g', /should end in a backslash.*more rights.*--operation Read --group g$/],
-  ])) {
-    const { acls, warnings } = withScript(t, line + rest)
-    assert.equal(acls, '+User:a All Topic:t', rest)
-    assert.match(warnings[0], warning)
-    assert.doesNotMatch(warnings.join(), /hunter2/)
-  }
-  for (const script of ['command -v kafka-acls', 'cp /bin/kafka-acls.sh /tmp', 'kafka-acls --list\n--topic t'])
-    assert.deepEqual(withScript(t, script).warnings, [], script)
+test('a word that belongs to no flag is dropped, as the tool drops it, with a warning', (t) => {
+  const { acls, warnings } = withScript(t, `${ADD} --allow-principal User:a --topic t hunter2`)
+  assert.equal(acls, '+User:a All Topic:t')
+  assert.match(
+    warnings.join(),
+    /\(--allow-principal User:a --topic t\), because a word after --topic belongs to no flag$/,
+  )
 })
 
 test('a config for access that has no effect gets a warning', (t) => {
@@ -161,47 +146,88 @@ test('a command for a user or a virtual host that RabbitMQ lacks gets advice for
   )
 })
 
-test('a command that is not applied keeps the ports closed if it would take a right away', (t) => {
-  const allow = '--allow-principal User:a --topic t'
+test("what tabmq can't read or apply keeps the ports closed if it could take a right away", (t) => {
+  const grant = `${ADD} --allow-principal User:a --topic t`
   const guarded = (flags) => `if curl -s vault; then ${ADD} ${flags}; fi`
   const lax = k({ ...ON, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' })
   for (const [script, cause, broker] of /** @type {[string, RegExp, object?][]} */ ([
-    [guarded('--deny-principal User:b --topic t'), /of init .*\(--deny-principal User:b --topic t\): .* gets there$/],
+    [guarded('--deny-principal User:b --topic t'), /of init \(--deny-principal User:b --topic t\), .* gets there$/],
     [guarded('--deny-p User:b --topic t'), /--deny-principal User:b/],
     [`${ADD} --deny-principal User:$(whoami) --topic t`, /User:… .* would tell a value$/],
-    [`${ADD.replace('--add', '--remove')} ${allow}`, /that removes ACLs .*: tabmq only adds them$/],
+    [grant.replace('--add', '--remove'), /\(--remove .*: tabmq only adds ACLs$/],
     [`${ADD} --deny-principal User:b --topic t --operation Raed`, /no operation 'Raed'/],
+    [`${ADD} --deny-principal User:b hunter2 --topic t`, /belongs to no flag$/],
     [`${ADD} --deny-principle User:b --topic t`, /unknown or ambiguous flag$/],
-    ['$(cat /command) --deny-principal User:b --topic t', /all its flags$/],
     [`${ADD} --deny User:b --topic t`, /unknown or ambiguous flag$/],
-    [`${ADD} --topic t\n--deny-principal User:b`, /should end in a backslash/],
-    ['$(cat /tool) --bootstrap-server k:9092 --remove --topic t', /that removes ACLs/],
+    [`${grant} –deny-principal User:b`, /a dash in place of --$/],
+    [grant.replaceAll('--', '—'), /a dash in place of --$/],
+    [`${grant} $(cat /more)`, /all its flags$/],
+    ['$(cat /command) --deny-principal User:b --topic t', /all its flags$/],
+    ['$(cat /tool) --bootstrap-server k:9092 --remove --topic t', /\(--remove/],
     ['rpk security acl create --deny-role r --topic t --operation read', /a role's$/],
-    [guarded('--allow-principal User:b --topic u'), /ends allow.everyone.if.no.acl.found .*--topic u/, lax],
+    [`${ADD} --topic t\n--deny-principal User:b`, /the command --deny-principal of init/],
+    [`${grant} \\ \n  --operation Read`, /the command --operation of init/],
+    ['kafka-acl.sh --remove --topic t', /the command kafka-acl.sh of init/],
+    ['kafka-alcs --command-config hunter2 --add --deny-principal User:b --topic t', /the command kafka-alcs of init/],
+    ['python3 /opt/create_acls.py', /the command python3 of init/],
+    ['curl -u a:hunter2 -d @rule http://proxy/v3/clusters/c/acls', /the command curl of init/],
+    ...['/usr/local/bin/more.sh', '. /more.sh', 'sh -c "bash /more.sh"', 'timeout 9 /more.sh'].map((one) => [
+      one,
+      /the script \S*\/more.sh of init/,
+    ]),
+    ...['curl -s vault | sh', 'bash < /more', 'eval "$(curl -s vault)"'].map((one) => [one, /a script of init/]),
+    ['f() { f; f; }; f', /all commands of init/],
+    [guarded('--allow-principal User:b --topic u'), /--topic u.* gets there$/, lax],
+    [`${grant} --operation Raed`, /no operation 'Raed'/, lax],
   ])) {
-    const { acls, unenforced, warnings } = withScript(t, `${ADD} ${allow}\n${script}`, broker)
+    const { acls, unenforced, warnings } = withScript(t, `${grant}\n${script}`, broker)
     // A data folder must not keep the grants without their limits.
     assert.equal(acls, '', script)
     assert.match(String(unenforced), cause)
-    assert.doesNotMatch(`${unenforced}${warnings}`, /hunter2|ignored these commands/)
+    assert.doesNotMatch(`${unenforced}${warnings}`, /hunter2|ignored these commands.*(kafka-acls|rpk)/)
   }
 
-  const mistaken = `${ADD} --allow-principal User:b --topic t --operation Raed`
-  assert.equal(withScript(t, mistaken, lax).unenforced, undefined)
-  for (const script of [guarded('--allow-principal User:b --topic u'), mistaken, '/scripts/acls.sh']) {
-    const { acls, unenforced, warnings } = withScript(t, `${ADD} ${allow}\n${script}`)
-    assert.deepEqual([acls, unenforced], ['+User:a All Topic:t', undefined])
-    assert.equal(/more rights than in Docker/.test(warnings.join()), script.endsWith('.sh'))
+  for (const script of [
+    guarded('--allow-principal User:b --topic u'),
+    'command -v kafka-acls; cp /bin/kafka-acls.sh /tmp; kafka-acls --list; cd /acls',
+    'add_acl() { :; }; add_acl; kafka-topics --create --topic acl-test; ./wait-for-it.sh k:9092; exec bash',
+  ]) {
+    const { acls, unenforced } = withScript(t, `${grant}\n${script}`)
+    assert.deepEqual([acls, unenforced], ['+User:a All Topic:t', undefined], script)
   }
 })
 
-test("a missing script is named if it is mounted, even at a path like an image's own", (t) => {
-  for (const path of ['/usr/local/bin/acls.sh', '/scripts/run.sh', '/entrypoint.sh']) {
-    const warningsOf = (volumes) =>
-      withServices(t, { k: k(ON), init: { image: 'apache/kafka', volumes, command: `sh ${path}` } }).warnings.join()
-    assert.ok(warningsOf([`./gone.sh:${path}`]).includes(`any ACLs that init adds in ${path} are missing`), path)
-    assert.doesNotMatch(warningsOf([]), /any ACLs/)
+test("a script or a config file that can't be read keeps the ports closed only beside an authorizer", (t) => {
+  const files = {
+    large: `#!/bin/sh\n${'#\n'.repeat(600_000)}`,
+    binary: '\x7fELF\0\0\0',
+    outer: 'source /inner.sh',
   }
+  const redpanda = { image: 'redpandadata/redpanda', command: 'redpanda start --set enable_sasl=true' }
+  const mounted = (file, path) => ({ image: 'tools', volumes: [`./${file}:${path}`], command: path })
+  for (const init of [
+    { image: 'team/kafka-setup', command: '/scripts/create.sh' },
+    { image: 'team/jobs', command: '/scripts/run.sh' },
+    ...['gone', 'large', 'binary'].flatMap((file) => [mounted(file, '/entrypoint.sh'), mounted(file, '/setup')]),
+    mounted('outer', '/outer.sh'),
+  ]) {
+    const isClosed = (broker) => Boolean(withServices(t, { broker, init }, files).unenforced)
+    assert.deepEqual([k(ON), redpanda, k({})].map(isClosed), [true, true, false], JSON.stringify(init))
+  }
+
+  for (const more of [
+    { volumes: ['./gone:/mnt/shared/config/server.properties'] },
+    { env_file: 'gone' },
+    { post_start: [{ command: '/scripts/more.sh' }] },
+  ]) {
+    const isClosed = (environment) =>
+      Boolean(withServices(t, { k: k(environment, more) }, {}, { hasUsers: true }).unenforced)
+    assert.deepEqual([ON, {}].map(isClosed), [true, false], JSON.stringify(more))
+  }
+
+  const app = { image: 'shop', ports: ['8080'], command: './start.sh' }
+  const db = { image: 'postgres', command: 'docker-entrypoint.sh postgres' }
+  assert.equal(withServices(t, { k: k(ON, { command: '/etc/kafka/docker/run' }), app, db }).unenforced, undefined)
 })
 
 test('the ACLs for a cluster that does not start are left out', (t) => {
@@ -322,16 +348,36 @@ test("Redpanda's authorization becomes Kafka's", (t) => {
   assert.match(importing({}), /may turn authorization on/)
 
   const create = 'rpk security acl create -X user=a -X pass=hunter2 --allow-principal c --topic t'
-  const { acls, warnings } = withScript(
-    t,
-    `${create} --operation read,describe_configs; ${create} --allow-role r`,
-    redpanda(on),
-  )
+  const { acls } = withScript(t, `${create} --operation read,describe_configs`, redpanda(on))
   assert.equal(acls, '+User:c Read Topic:t, +User:c DescribeConfigs Topic:t')
-  assert.match(
-    warnings.join(),
-    /a role's. Clients may .* These ACLs may be missing: --allow-principal c --topic t(,|$)/,
-  )
+})
+
+test("a queue service's unread script keeps its ports closed if the file limits who gets in", (t) => {
+  const opens = (services, users) => {
+    const files = { 'defs.json': { users: [{ name: 'ann', password: 'p', tags: '' }] } }
+    const plan = withServices(t, services, files, { hasUsers: Boolean(users) })
+    const [own] = plan.queueServices
+    return queueAccess(plan, { host: '127.0.0.1', users }).port(own, own.ports[0], own.isJms ? 'openwire' : 'amqp')
+      .isOpen
+  }
+  const mq = (more) => ({ image: 'rabbitmq:4', ports: ['5672'], ...more })
+  const login = { environment: { RABBITMQ_DEFAULT_USER: 'a', RABBITMQ_DEFAULT_PASS: 'p' } }
+  const limited = { volumes: ['./defs.json:/etc/rabbitmq/definitions.json'] }
+  const init = { image: 'rabbitmq:4', command: '/scripts/users.sh' }
+  const worker = { image: 'shop', command: './work.sh' }
+  const jms = { image: 'apache/activemq-classic', ports: ['61616'], post_start: [{ command: '/scripts/rules.sh' }] }
+  const environment = { ACTIVEMQ_CONNECTION_USER: 'a', ACTIVEMQ_CONNECTION_PASSWORD: 'p' }
+  for (const [services, expected] of [
+    [{ mq: mq(), init }, [true, true]],
+    [{ mq: mq(login), worker }, [true, true]],
+    [{ mq: mq(login), init }, [false, true]],
+    [{ mq: mq(limited), init }, [false, false]],
+    [{ mq: mq(limited), worker }, [false, false]],
+    [{ mq: mq(limited), app: { ...worker, ports: ['80'] } }, [true, true]],
+    [{ jms }, [true, true]],
+    [{ jms: { ...jms, environment } }, [false, true]],
+  ])
+    assert.deepEqual([opens(services), opens(services, { a: 'b' })], expected, JSON.stringify(services))
 })
 
 test("ActiveMQ's rules keep its ports closed in spite of --user, unless they refuse nothing", (t) => {

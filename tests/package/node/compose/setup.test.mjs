@@ -195,19 +195,26 @@ test('a topic permission is applied, and one that may be missing closes the port
   )
 })
 
-test("definitions that can't be read leave the ports open, with a warning of their topic permissions", (t) => {
-  for (const [command, warns, mq] of /** @type {[string, boolean, object?][]} */ ([
-    [`curl -X POST -d @other.json ${API}/definitions`, true],
-    ['rabbitmqadmin import other.json', true],
-    ['make-definitions | rabbitmqctl import_definitions', true],
-    ['true', true, { volumes: ['./missing.conf:/etc/rabbitmq/rabbitmq.conf'] }],
-    [`curl -X POST -d @/in/defs.json ${API}/definitions`, false],
-  ])) {
-    const script = `${ADD_ANN}; ${command}`
-    const warnings = withScript(t, script, mq).warnings.join()
-    assert.equal(warnings.includes('topic permissions of mq may be missing'), warns, `${command}: ${warnings}`)
-    assert.deepEqual(opensAfter(t, script, mq), [true, true], command)
-  }
+test("what tabmq can't read or apply closes the ports if it could take a right from a user", (t) => {
+  for (const [command, isOpen, mq] of /** @type {[string, boolean, object?][]} */ ([
+    [`curl -X POST -d @other.json ${API}/definitions`, false],
+    ['rabbitmqadmin import other.json', false],
+    ['make-definitions | rabbitmqctl import_definitions', false],
+    ['true', false, { volumes: ['./missing.conf:/etc/rabbitmq/rabbitmq.conf'] }],
+    ['true', false, { environment: { RABBITMQ_DEFINITIONS_FILE: '/gone.json' } }],
+    ['. /in/gone.sh', false],
+    ["is-prod && rabbitmqctl set_permissions ann '^$' '^$' '^a'", false],
+    ['is-prod && rabbitmqctl clear_permissions ann', false],
+    ['is-prod && rabbitmqctl delete_user ann', false],
+    ['rabbitmqclt clear_permissions ann', false],
+    [`curl -X PUT -d @some.json ${API}/permissions/%2F/ann`, false],
+    [`curl -X POST -d @/in/defs.json ${API}/definitions`, true],
+    ["is-prod && rabbitmqctl set_permissions ann '.*' '.*' '.*'", true],
+    [`curl -X PUT -d '{"configure":".*","write":".*","read":".*"}' ${API}/permissions/%2F/ann`, true],
+    ['is-prod && rabbitmqctl set_permissions -p other ann a a a', true],
+    ['is-prod && rabbitmqctl add_user bob p', true],
+  ]))
+    assert.deepEqual(opensAfter(t, `${ADD_ANN}; ${command}`, mq), [isOpen, isOpen], command)
 })
 
 test('a script can take back a topic permission, or delete its user', (t) => {
@@ -390,7 +397,7 @@ test('a password that a script may change closes the ports, unless it stays the 
   assert.equal(doubtsOf('wget --method=DELETE mq:15672/api/permissions/%2F/guest'), 1)
   assert.equal(doubtsOf('curl -X PUT -d @all.json mq:15672/api/permissions/shop/guest'), 0)
   const anew = 'rabbitmqctl delete_user guest; rabbitmqctl add_user guest p'
-  assert.equal(doubtsOf(`${anew}; is-prod && rabbitmqctl delete_user guest`), 1)
+  assert.deepEqual(opensAfter(t, `${anew}; is-prod && rabbitmqctl delete_user guest`), [false, false])
   assert.equal(doubtsOf(`until { ${anew}; }; do sleep 1; done`), 0)
   assert.equal(doubtsOf('echo skipped && exit 0; rabbitmqctl delete_user guest'), 0)
   assert.equal(doubtsOf('CTL=$(which rabbitmqctl); $CTL delete_user guest'), 1)

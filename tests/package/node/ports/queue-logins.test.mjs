@@ -51,6 +51,9 @@ test('AMQP and the management API take the users and those of the definitions, b
   await assert.rejects(reader.channel.assertQueue('mine'), /ACCESS_REFUSED/)
   assert.deepEqual((await (await whoami('reader:reader-secret')).json()).tags, ['management'])
 
+  await assert.rejects(client(t, urls.amqpUrl), /refuses the default login guest. Connect to amqp:..USER:PASSWORD@/)
+  await assert.rejects(client(t, as(urls.amqpUrl, 'app:wrong')), /The user or the password is wrong/)
+
   async function check() {
     for (const login of ['guest:guest', 'app:wrong', 'nobody:app-secret']) {
       await assert.rejects(client(t, as(urls.amqpUrl, login)), /403 \(ACCESS-REFUSED\)/)

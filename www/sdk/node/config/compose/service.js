@@ -41,6 +41,7 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[][]} assumed those of `commands` that only run if an unknown program succeeds
  * @property {string[]} hereDocuments
  * @property {string[]} unread the scripts that it runs, and that the files don't have
+ * @property {string[][]} programs the commands that are neither a function nor a script that was read
  * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow
  * @property {string[][]} edits each change of those settings, with the text that may get into it
  * @property {boolean} isCut it runs too many commands to read them all
@@ -207,6 +208,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     assumed: [mainScript, hookScript].flatMap(({ assumed = [] }) => assumed),
     hereDocuments: mainScript.hereDocuments,
     unread: [...mainScript.unread, ...hookScript.unread],
+    programs: [...mainScript.programs, ...hookScript.programs],
     edited: [...new Set(edits.map(([target]) => target))],
     edits,
     isCut,

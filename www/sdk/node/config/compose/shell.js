@@ -22,6 +22,7 @@ export { UNKNOWN }
  * @property {string[]} hereDocuments
  * @property {string[][]} edits the variables and files that the scripts change, each with the text that may get into it
  * @property {string[]} unread the paths of scripts that are run, but whose text is not available
+ * @property {string[][]} programs
  * @property {string[][]} likely
  * @property {string[][]} [assumed]
  * @property {boolean} [isCut] true if the budget ran out before the end
@@ -74,7 +75,15 @@ const hasTool = (words) => words.some((word) => TOOL.test(word))
 const addedUser = (words) => /\badd_user (?!guest )(\S+)/.exec(words.join(' '))?.[1] ?? ''
 
 /** @returns {Script} */
-export const emptyScript = () => ({ commands: [], inCases: [], likely: [], hereDocuments: [], edits: [], unread: [] })
+export const emptyScript = () => ({
+  commands: [],
+  inCases: [],
+  likely: [],
+  hereDocuments: [],
+  edits: [],
+  unread: [],
+  programs: [],
+})
 
 /**
  * Lists the commands that a container runs. The scripts are first read on the assumption that steps succeed. They are
@@ -109,6 +118,7 @@ export function commandsOf(starts, files) {
     ),
     edits: [...new Map([...assuming.edits, ...possible.edits].map((edit) => [String(edit), edit])).values()],
     unread: [...new Set([...assuming.unread, ...possible.unread])],
+    programs: [...assuming.programs, ...possible.programs],
     isCut: assuming.isCut || possible.isCut,
   }
 }
@@ -505,6 +515,9 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
       const body = commands.slice(at + 1, end)
       const input = inputOf(commands[end], output)
       budget -= COMMAND_COST + words.join().length
+      // As in `curl … | sh`.
+      if (SHELL.test(words[0]) && input === UNKNOWN && (at > 0 || commands[end]?.input))
+        listing.programs.push([UNKNOWN])
       output = UNKNOWN
       if (end === commands.length || /^['"]$/.test(words[0])) {
         // A syntax error.
@@ -706,6 +719,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
     const body = functions.get(words[0]) ?? (isScript ? parse(text) : undefined)
 
     if (!body) {
+      listing.programs.push(words)
       succeeded = statusOf(words)
       if (!RUNS_NO_FILE.test(words[0]) && hasTool(words)) return UNKNOWN
       if (!RUNS_NO_FILE.test(words[0])) for (const word of words) if (SCRIPT_NAME.test(word)) scriptNames.add(word)

@@ -20,9 +20,6 @@ import {
  * @typedef {{ flag: keyof typeof RESOURCES, operations: string[] }} Grant
  */
 
-/** For a command that would work in Docker, but that tabmq can't apply. Other errors are mistakes in the command. */
-export class Unsupported extends Error {}
-
 const CONFIGS = ['DESCRIBE_CONFIGS', 'ALTER_CONFIGS']
 const OPERATIONS = { ...AclOperationTypes, CREATE_TOKENS: 13, DESCRIBE_TOKENS: 14, TWO_PHASE_COMMIT: 15 }
 const USER_RESOURCE = 7
@@ -91,7 +88,7 @@ export function aclsOf(flags, grants) {
   const clients = sides.reduce((sum, { principals, hosts }) => sum + principals.length * hosts.length, 0)
   const count = clients * resources.reduce((sum, { operations }) => sum + operations.length, 0)
   if (count === 0) throw new Error('it lacks a principal, an operation or a resource')
-  if (count > ACLS_MAX) throw new Unsupported(`it has more than ${ACLS_MAX} ACLs`)
+  if (count > ACLS_MAX) throw new Error(`it has more than ${ACLS_MAX} ACLs`)
   if (resources.some(({ resourceName }) => resourceName === '')) throw new Error("a resource's name is empty")
   for (const { principals, hosts } of sides) {
     if (!principals.every((principal) => principal.includes(':'))) throw new Error('a principal is not TYPE:NAME')

@@ -4,6 +4,7 @@ import { closingGaps } from '../../access.js'
 import { unenforcedRules } from './activemq-authorization.js'
 import { mountedPaths, withTag, xmlOf } from './activemq-xml.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
+import { unreadPartOf } from './unread-setup.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./activemq-xml.js').Element} Element */
@@ -83,7 +84,7 @@ export function activemqService(service, isArtemis, isExposed) {
       .filter((path) => pattern.test(path) && isMissing(path))
       .map((path) => `its mounted ${path} is missing`)
   const isSecured = Boolean(users) || [...served.values()].some(({ kind, secure }) => secure && kind !== 'activemqAmqp')
-  const missingConfigs = [...service.gaps, ...missing(CONFIG_FILES)]
+  const missingConfigs = [...service.gaps, ...missing(CONFIG_FILES), unreadPartOf(service) ?? []].flat()
   const gaps = closingGaps(missingConfigs, { isSecured, isExposed })
   // If only the AMQP 1.0 port has TLS, a missing file closes that port alone.
   for (const { unmet } of gaps.length === 0 ? ports : [])

@@ -24,7 +24,6 @@ const FLAGS = [
 ]
 /** Editors put these in place of two hyphens. */
 const WRONG_DASH = /^(?!-)[\p{Pd}−]/u
-const HAS_WRONG_DASH = 'a flag starts with a dash in place of --'
 
 /**
  * Returns the flags of a call that is meant to change ACLs, and undefined for any other command.
@@ -45,9 +44,11 @@ export function kafkaAclsFlags(words) {
   for (let at = Math.max(named, 0) + 1; at < words.length && words[at] !== '--'; at++) {
     const [, given, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(words[at]) ?? []
     if ((given ?? words[at]).includes(UNKNOWN)) call.unread ??= 'only running the script would tell all its flags'
-    // The tool ignores a word that belongs to no flag.
+    if (WRONG_DASH.test(words[at])) call.unread ??= 'a flag starts with a dash in place of --'
+    // The tool ignores a word that belongs to no flag. Many scripts give --cluster a name, although there is only one.
     if (given === undefined) {
-      call.slip ??= slipOf(words[at], previous)
+      if (words[at].trim() && previous !== 'cluster')
+        call.slip ??= `a word${previous && ` after --${previous}`} belongs to no flag`
       previous = ''
       continue
     }
@@ -71,25 +72,11 @@ export function kafkaAclsFlags(words) {
 
   for (const name of CONNECTION) flags.delete(name)
   if (named < 0 && !flags.has('add')) call.unread ??= 'only running the script would tell all its flags'
-  const hasWrongDash = words.slice(named + 1).some((word) => WRONG_DASH.test(word))
-  if (!['add', 'remove', 'list'].some((action) => flags.has(action)) && (flags.size > 0 || hasWrongDash))
-    call.mistake ??= hasWrongDash ? HAS_WRONG_DASH : 'it has no action, such as --add'
+  if (!['add', 'remove', 'list'].some((action) => flags.has(action)) && flags.size > 0)
+    call.mistake ??= 'it has no action, such as --add'
 
   const changes = flags.has('add') || flags.has('remove') || ((call.unread ?? call.mistake) && !flags.has('list'))
   return changes && !flags.has('help') && !flags.has('version') ? call : undefined
-}
-
-/**
- * Describes a word that belongs to no flag, unless it is harmless.
- * @param {string} word
- * @param {string} flag the one directly before it, or ''
- */
-function slipOf(word, flag) {
-  if (WRONG_DASH.test(word)) return HAS_WRONG_DASH
-  // Many scripts give --cluster a name, although there is only one.
-  if (word.trim() === '' || flag === 'cluster') return undefined
-  // The word itself may be a password.
-  return `a word${flag && ` after --${flag}`} belongs to no flag`
 }
 
 /**

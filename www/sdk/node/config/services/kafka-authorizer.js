@@ -2,6 +2,7 @@
 import { ALLOW_EVERYONE, AUTHORIZER, STANDARD_AUTHORIZER, superUsersIn } from '../../../base/index.js'
 import { brokersAuthorizer, idleSuperUsers, unenforcedIn } from '../authorization.js'
 import { configNamed } from '../config-names.js'
+import { gapsOf } from './kafka-security.js'
 
 /** @typedef {import('./kafka.js').Broker} Broker */
 
@@ -51,7 +52,7 @@ export function authorizerOf(brokers, overridden, warn) {
   const causes = brokers.map(
     (broker) =>
       (overridden.includes(AUTHORIZER) ? undefined : broker.unenforced) ??
-      (guarded.length > 0 ? unenforcedIn([broker.config]) : undefined) ??
+      (guarded.length > 0 ? (unenforcedIn([broker.config]) ?? gapsOf(broker).at(0)) : undefined) ??
       scriptedRule(broker, guarded.length > 0, overridden),
   )
   const unenforced = causes.find(Boolean)

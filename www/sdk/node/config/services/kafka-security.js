@@ -147,16 +147,11 @@ function clientAuthOf({ config, images }, listenerConfig, name, hasSasl) {
 }
 
 /**
- * Returns at most one reason why the broker may require more security than its listeners show.
+ * A clause for each missing file that may have any setting of a broker.
  * @param {Broker} broker
- * @param {ListenerConfig[]} listeners
- * @param {Parameters<typeof closingGaps>[1]} setup
+ * @param {boolean} [hasProtocols] Docker creates a missing folder, so it matters only if the listeners must come from it
  */
-function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [] }, listeners, setup) {
-  const words = commands.flat()
-  const namesListeners = Boolean(config.listeners || config['advertised.listeners'])
-  // Docker creates a missing folder, so it matters only if the listeners must come from it.
-  const hasProtocols = namesListeners && listeners.every(({ name }) => protocolOf(config, name))
+export function gapsOf({ commands, service, gaps = [] }, hasProtocols = true) {
   const propertiesFiles = commands.flatMap(propertiesOf)
   const isNeeded = (/** @type {string} */ path) =>
     ['server.properties', ...propertiesFiles].some((name) => path.endsWith(`/${name}`)) ||
@@ -165,6 +160,20 @@ function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [
     const source = service?.files.locate(path).source
     return source && !(path.endsWith('/config') ? isFolder(source) : isFile(source))
   })
+  return [...(service?.gaps ?? []), ...gaps, ...missing.map((path) => `its mounted ${path} is missing`)]
+}
+
+/**
+ * Returns at most one reason why the broker may require more security than its listeners show.
+ * @param {Broker} broker
+ * @param {ListenerConfig[]} listeners
+ * @param {Parameters<typeof closingGaps>[1]} setup
+ */
+function doubtsAbout(broker, listeners, setup) {
+  const { config, configs, commands, service, doubts = [] } = broker
+  const words = commands.flat()
+  const namesListeners = Boolean(config.listeners || config['advertised.listeners'])
+  const hasProtocols = namesListeners && listeners.every(({ name }) => protocolOf(config, name))
 
   const rawConfig = byName(configs)
   // wurstmeister's image built its listeners from these until 2018.
@@ -189,12 +198,11 @@ function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [
       ? 'its broker has SASL or TLS, and tabmq reads KAFKA_LISTENERS instead of the old KAFKA_PROTOCOL_NAME and KAFKA_ADVERTISED_PROTOCOL_NAME'
       : "its broker has settings for SASL or TLS, but tabmq can't tell for which listener"
 
-  const allGaps = [...(service?.gaps ?? []), ...gaps, ...missing.map((path) => `its mounted ${path} is missing`)]
   const hasSecrets = Boolean(service?.files.targets.some((path) => /jaas|\.(jks|p12)$/.test(path)))
   return [
     ...(service?.doubts ?? []),
     ...doubts,
-    ...closingGaps(allGaps, {
+    ...closingGaps(gapsOf(broker, hasProtocols), {
       ...setup,
       isSecured: setup.isSecured || hasSettings || hasSecrets || hasAuthorizer(config),
     }),

@@ -79,13 +79,20 @@ export const needsUser = (text, user) =>
   PERMISSION_LISTS.some((list) => itemsOf(parseDefinitions(text), list).some((item) => item.user === user))
 
 /**
- * True if the definitions have a topic permission for one of these users.
+ * True if the definitions limit one of these users, by a topic permission or by less than all permissions.
  * @param {string} text
  * @param {{ name?: unknown }[]} users
  */
 export function restrictsAny(text, users) {
   const names = new Set(users.map(({ name }) => name))
-  return itemsOf(parseDefinitions(text), 'topic_permissions').some(({ user }) => names.has(user))
+  const definitions = parseDefinitions(text)
+  const isPartial = (/** @type {Item} */ { configure, write, read }) =>
+    [configure, write, read].some((pattern) => !/^\^?\.[*+]?\$?$/.test(String(pattern)))
+  const limits = [
+    ...itemsOf(definitions, 'topic_permissions'),
+    ...itemsOf(definitions, 'permissions').filter(isPartial),
+  ]
+  return limits.some(({ user }) => names.has(user))
 }
 
 /**

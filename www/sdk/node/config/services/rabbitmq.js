@@ -4,20 +4,13 @@ import { DEFINITIONS_BYTES_MAX } from '../compose/service.js'
 import { pairIn } from './certificates.js'
 import { rabbitmqVersionIn } from './image-versions.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
-import {
-  ALL,
-  accountsOf,
-  declaredBy,
-  importedBy,
-  mayMentionUser,
-  withoutAccess,
-  refusalOfCommand,
-} from './rabbitmq-commands.js'
+import { ALL, accountsOf, declaredBy, importedBy, withoutAccess, refusalOfCommand } from './rabbitmq-commands.js'
 import { extractLimits, isHarmless, rabbitmqGaps, rabbitmqSettings } from './rabbitmq-conf.js'
 import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, restrictsAny, usersIn } from './rabbitmq-definitions.js'
-import { missingTopicPermissions } from './rabbitmq-topic-permissions.js'
+import { mayLimit } from './rabbitmq-limits.js'
 import { foreignAuthorization, loginDoubts } from './rabbitmq-users.js'
 import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
+import { maySetUp, mentions, unreadPartOf } from './unread-setup.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
@@ -41,8 +34,7 @@ const PORTS = [
  * @type {Record<string, string[] | undefined>}
  */
 const TLS_PREFIXES = { management: ['management.ssl', 'management.listener.ssl_opts'], stompWs: ['web_stomp.ssl'] }
-/** The commands that can take a login away. */
-const REVOKES = /(delete|clear|change)[_ ](user|password|permission)|(user|permission)s? delete|\/api\/users/
+const PRODUCT = /rabbit|:15672\b/i
 const MANAGEMENT_LOAD_KEY = 'management.load_definitions'
 const BEFORE_3_10_3 = /^3\.(\d|10\.[0-2])(\.|$)/
 const DEFINITIONS_KEYS = ['load_definitions', MANAGEMENT_LOAD_KEY, 'definitions.local.path']
@@ -93,9 +85,11 @@ export function rabbitmqService(service, context) {
     (settings.get('default_user') || 'guest') === 'guest'
   const keepsDefaultUser = isGuestWithPluginKey && !context.isExposed
 
+  /** @type {string[]} */
+  const missing = []
   const mounted = definitionPaths(service, settings).flatMap((path) => {
     const text = files.read(path, DEFINITIONS_BYTES_MAX)
-    if (text === undefined) doubts.push(`its definitions ${path} are not mounted from a file that exists`)
+    if (text === undefined) missing.push(`its definitions ${path} are not mounted from a file that exists`)
     const isAtBoot = !keepsDefaultUser && !service.commands.flatMap(importedBy).includes(path)
     return text === undefined ? [] : { path: files.locate(path).source ?? path, text, isAtBoot }
   })
@@ -105,8 +99,10 @@ export function rabbitmqService(service, context) {
   const vhost = settings.get('default_vhost') || '/'
   const configuredUser = { name: user, password, tags: 'administrator' }
   const isSecured = !isUsualGuest(configuredUser) || replacesGuest(mounted) || settings.has('ssl_options.certfile')
-  const gaps = rabbitmqGaps(service, context.warn)
-  doubts.push(...closingGaps(gaps, { ...context, isSecured }))
+  const unreadOf = (/** @type {(sender: Service, product: RegExp) => boolean} */ counts) =>
+    context.senders.flatMap((sender) => ((sender === service || counts(sender, PRODUCT)) && unreadPartOf(sender)) || [])
+  const gaps = [...rabbitmqGaps(service, context.warn), ...unreadOf(mentions)]
+  doubts.push(...missing, ...closingGaps(gaps, { ...context, isSecured }))
 
   // RabbitMQ creates no default user when it loads definitions at boot. Creating it anyway is harmless if its password
   // is not a well-known one.
@@ -132,40 +128,39 @@ export function rabbitmqService(service, context) {
   }
 
   for (const words of service.commands) if (importedBy(words).length > 0) context.setup.mark(words)
-  const {
-    ofCommands: commandDefinitions,
-    unread: unappliedCommands,
-    withheld: conditionalDefinitions,
-  } = definitionsOfCommands(service, accounts, effectiveUser?.name, context)
+  const { ofCommands: commandDefinitions, unread: unappliedCommands } = definitionsOfCommands(
+    service,
+    accounts,
+    effectiveUser?.name,
+    context,
+  )
   const defined = usersIn([...mounted, ...commandDefinitions])
   const users = [
     ...new Map([accounts.defaultUser ?? [], defined].flat().map((one) => [one.name, Object(one)])).values(),
   ]
   const guest = users.find(isUsualGuest)
 
-  const revoking = unappliedCommands.find(
-    (words) => revokes(words) && users.some((one) => mayMentionUser(words, one.name) && !keepsPassword(words, one)),
-  )
-  if (revoking) doubts.push(`tabmq can't apply its command ${changeOf(revoking)}`)
-  if (guest && usersIn(conditionalDefinitions).some((one) => one.name === 'guest' && !isUsualGuest(one)))
-    doubts.push("tabmq can't tell whether its script gives guest another password")
-
-  const { lacksRules, unreadImports } = missingTopicPermissions(unappliedCommands, context.senders, users)
-  const unenforced = lacksRules
-    ? "tabmq can't apply the topic permissions that its script sets"
-    : foreignAuthorization(settings)
+  // One rule: what tabmq can't read or apply keeps the ports closed if it could take a right away. `--user` replaces
+  // the default user, so for that one it is a matter of the login.
+  const isDefault = (/** @type {(typeof users)[0]} */ one) =>
+    one.name === user && (isUsualGuest(one) || !defined.includes(one))
+  const others = users.filter((one) => !isDefault(one))
+  const applied = [...asFile(name, defaultDefinitions), ...mounted, ...commandDefinitions].map(({ text }) => text)
+  const limiting = (/** @type {typeof users} */ some) =>
+    unappliedCommands
+      .filter(({ words, sender }) => mayLimit(words, sender, some, applied))
+      .map(({ words, sender }) => `tabmq can't apply ${changeOf(words) ?? 'a command'} of ${sender.name}`)
+  doubts.push(...limiting(users.filter(isDefault)).slice(0, 1))
+  const isLimited = (/** @type {{ tags?: unknown }} */ { tags }) => !/administrator/.test(jsonOf(Object(tags)) ?? '')
+  const [cause] =
+    others.length > 0
+      ? [...limiting(others), ...missing, ...gaps, ...(others.some(isLimited) ? unreadOf(maySetUp) : [])]
+      : []
+  const unenforced = cause ? `${cause}, which could take a right away` : foreignAuthorization(settings)
 
   const isLocal = users.some((one) => settings.get(`loopback_users.${one.name}`) === 'true')
   const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, isLocal)
   if (isLocal) warnings.push(`${name} has loopback_users, so only this machine reaches its ports`)
-
-  // Nothing shows that there is such a rule, so the ports open.
-  const hidingPlaces = [
-    ...unreadImports.map((command) => `tabmq can't read the definitions of ${command}`),
-    ...(accounts.lists.users.length > 0 ? gaps : []),
-  ]
-  if (hidingPlaces.length > 0 && !unenforced && (doubts.length === 0 || context.hasUsers))
-    warnings.push(`topic permissions of ${name} may be missing, because ${hidingPlaces.join(', and ')}`)
 
   const definesDefaultUser = defined.some((one) => one.name === user)
   if (
@@ -188,7 +183,7 @@ export function rabbitmqService(service, context) {
   const definitions = [...mounted, ...commandDefinitions].map((file) => ({
     ...file,
     text: localDefinitions(file.text, localOptions),
-    // Going on without a topic permission would give its user all keys, so a mistake in these fails the start.
+    // Going on without a limit could leave its user more rights, so a mistake in these fails the start.
     ...(restrictsAny(file.text, users) && { ignore: undefined }),
   }))
   if (user !== 'guest' && effectiveUser?.password === 'guest' && !definesDefaultUser && !settings.get('default_pass'))
@@ -223,20 +218,6 @@ export function rabbitmqService(service, context) {
     warnings,
   }
 }
-
-/** @param {string[]} words */
-function revokes(words) {
-  const change = changeOf(words) ?? ''
-  return REVOKES.test(change) || (change.endsWith('/api/permissions') && words.some((word) => word.endsWith('DELETE')))
-}
-
-/**
- * True if the command sets the password that the user already has, as in `add_user … || change_password …`.
- * @param {string[]} words
- * @param {{ name: unknown, password?: unknown }} user
- */
-const keepsPassword = (words, { name, password }) =>
-  ['change_password', name, password].every((one, at) => one === words.at(at - 3))
 
 /**
  * @param {Service} service
@@ -315,7 +296,7 @@ function asFile(path, lists) {
  * @param {Context} context
  */
 function definitionsOfCommands(service, accounts, defaultUser, { senders, setup, warn }) {
-  const unappliedCommands = senders.flatMap(({ inCases }) => inCases)
+  const unappliedCommands = senders.flatMap((sender) => sender.inCases.map((words) => ({ sender, words })))
   const { used } = accounts
   /**
    * @param {Service} sender
@@ -329,8 +310,6 @@ function definitionsOfCommands(service, accounts, defaultUser, { senders, setup,
     )
   }
 
-  /** @type {{ text: string }[]} */
-  const conditionalDefinitions = []
   const steps = stepsOf(senders)
   const conflicting = disputedIn(
     steps.flatMap(({ words, isUndecided }) =>
@@ -350,8 +329,7 @@ function definitionsOfCommands(service, accounts, defaultUser, { senders, setup,
       ? sender.files.read(path, DEFINITIONS_BYTES_MAX)
       : asFile('', declaredBy(words, defaultUser) ?? {})[0]?.text
     const text = isUndecided && fullText ? asFile('', withoutAccess(fullText))[0]?.text : fullText
-    if (isUndecided && fullText) conditionalDefinitions.push({ text: fullText })
-    if (text === undefined) unappliedCommands.push(words)
+    if (text === undefined) unappliedCommands.push({ sender, words })
     if (text === undefined) return []
 
     const dropsUsers = isUndecided && /"(users|\w*permissions)"\s*:\s*\[\s*\{/.test(String(fullText))
@@ -367,5 +345,5 @@ function definitionsOfCommands(service, accounts, defaultUser, { senders, setup,
     ...asFile(service.name, accounts.lists).map((file) => ({ ...file, ignore: ignoreAccounts })),
     ...declared,
   ]
-  return { ofCommands: commandDefinitions, unread: unappliedCommands, withheld: conditionalDefinitions }
+  return { ofCommands: commandDefinitions, unread: unappliedCommands }
 }

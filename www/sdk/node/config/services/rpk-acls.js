@@ -1,6 +1,6 @@
 // The ACLs that a call of Redpanda's `rpk security acl create` adds.
 import { UNKNOWN } from '../compose/shell.js'
-import { PRINCIPAL_FLAGS, RESOURCE_FLAGS, Unsupported, aclsOf, operationNamed } from './acl-rules.js'
+import { PRINCIPAL_FLAGS, RESOURCE_FLAGS, aclsOf, operationNamed } from './acl-rules.js'
 import { changeOf } from './setup-commands.js'
 
 /** @typedef {import('./acl-rules.js').AclFlags} AclFlags */
@@ -44,7 +44,7 @@ export function rpkAcls(given) {
   const flags = new Map(given)
   for (const name of ['allow-principal', 'deny-principal']) {
     const principals = (given.get(name) ?? []).map((one) => (one.includes(':') ? one : `User:${one}`))
-    if (!principals.every((one) => /^User:[^"]*$/.test(one))) throw new Unsupported('a principal is not a plain user')
+    if (!principals.every((one) => /^User:[^"]*$/.test(one))) throw new Error('a principal is not a plain user')
     flags.set(name, principals)
   }
   const operations = (flags.get('operation') ?? []).map((text) => operationNamed(text.replace(/[._-]/g, '')))

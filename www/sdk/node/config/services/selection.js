@@ -1,7 +1,7 @@
 // Which services of a compose project start, and why the others don't.
-import { UNKNOWN } from '../compose/shell.js'
 import { absenceOf } from '../text-files.js'
 import { rolesOf } from './roles.js'
+import { hasTools, unreadScriptsOf } from './unread-setup.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./roles.js').Role} Role */
@@ -14,10 +14,6 @@ const REASONS = {
 }
 
 const REGISTRY = /(schema[-_]?registry|apicurio-registry|karapace)(?![-_]ui)/i
-const HAS_TOOLS = /(kafka|cp-server|redpanda|rabbitmq)$/
-/** The images' own scripts. */
-const IMAGE_SCRIPT =
-  /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami)\/|(entrypoint|\/run|start(-kafka)?)\.sh$|(^|\/)bin\//
 
 /**
  * Throws if no service is a broker, or if a broker's declaration is wrong.
@@ -73,22 +69,6 @@ export function selectServices(services, profiles, warn) {
         warn(`ignored the script ${path} of ${service.name}, which is missing`)
   }
   return { roles, skipped }
-}
-
-/** @param {Service} service */
-const hasTools = ({ images }) => images.some((image) => HAS_TOOLS.test(image))
-
-/**
- * The scripts that may set a broker up, and that the files don't have. A mounted script always counts, and in an image
- * with a broker's tools, so does any that is not the image's own.
- * @param {Service} service
- * @param {boolean} [usesTools] its commands show that it has such tools
- */
-export function unreadScriptsOf(service, usesTools = false) {
-  const counts = (/** @type {string} */ path) =>
-    (path.startsWith('/') && service.files.locate(path).source) ||
-    ((usesTools || hasTools(service)) && !IMAGE_SCRIPT.test(path))
-  return service.unread.filter(counts).map((path) => path.replaceAll(UNKNOWN, '…'))
 }
 
 /**

@@ -5,7 +5,7 @@ import { UNKNOWN } from '../compose/shell.js'
 /** @typedef {'all' | 'some' | 'none'} AppliedExtent */
 
 /** These commands may mention a tool, but don't run it. */
-const PASSIVE_COMMANDS = /^(echo|printf|which|type|test|\[\[?|ls|chmod|grep)$/
+const PASSIVE_COMMANDS = /^(echo|printf|which|type|test|\[\[?|ls|chmod|chown|grep|cat|cp|cd|mkdir|touch)$/
 /**
  * Each tool, with the words that make it change something. A tool without such a pattern always changes something.
  * @type {[RegExp, RegExp?][]}
