@@ -376,7 +376,7 @@ test("a restore keeps RabbitMQ's permissions and topic permissions", async (t) =
   await assert.rejects((await channel()).assertQueue('q'), /ACCESS_REFUSED/)
   const publishing = await channel()
   publishing.publish('amq.topic', 'bob', Buffer.from('a value'))
-  await assert.rejects(publishing.waitForConfirms())
+  await assert.rejects(publishing.waitForConfirms(), /channel closed/)
 })
 
 test('User:ANONYMOUS as a super user opens the control port only beside a listener without a login', async (t) => {

@@ -364,7 +364,7 @@ test("a queue service's unread script keeps its ports closed if the file limits 
   const login = { environment: { RABBITMQ_DEFAULT_USER: 'a', RABBITMQ_DEFAULT_PASS: 'p' } }
   const limited = { volumes: ['./defs.json:/etc/rabbitmq/definitions.json'] }
   const init = { image: 'rabbitmq:4', command: '/scripts/users.sh' }
-  const worker = { image: 'shop', command: './work.sh' }
+  const worker = { image: 'shop', command: './wait-for-it.sh rabbitmq:5672 -- ./work.sh' }
   const jms = { image: 'apache/activemq-classic', ports: ['61616'], post_start: [{ command: '/scripts/rules.sh' }] }
   const environment = { ACTIVEMQ_CONNECTION_USER: 'a', ACTIVEMQ_CONNECTION_PASSWORD: 'p' }
   for (const [services, expected] of [
@@ -373,8 +373,9 @@ test("a queue service's unread script keeps its ports closed if the file limits 
     [{ mq: mq(login), init }, [false, true]],
     [{ mq: mq(limited), init }, [false, false]],
     [{ mq: mq(limited), worker }, [false, false]],
-    [{ mq: mq(limited), app: { ...worker, ports: ['80'] } }, [true, true]],
+    [{ mq: mq(limited), app: { image: 'shop', command: './serve.sh', ports: ['80'] } }, [true, true]],
     [{ jms }, [true, true]],
+    [{ jms: { ...jms, environment, post_start: [], command: '/docker-run.sh' } }, [true, true]],
     [{ jms: { ...jms, environment } }, [false, true]],
   ])
     assert.deepEqual([opens(services), opens(services, { a: 'b' })], expected, JSON.stringify(services))

@@ -106,7 +106,7 @@ export function planOf(files, options, warn) {
     const foreign = otherClusters.flatMap(({ service }) => service ?? [])
     const { acls, unenforced } =
       authorizer.isOn && !authorizer.unenforced
-        ? setupAcls(active, { setup, foreign, allowsEveryone }, warn)
+        ? setupAcls(active, { setup, brokers: kafka, foreign, allowsEveryone }, warn)
         : { acls: [], unenforced: authorizer.unenforced }
 
     const plan = {

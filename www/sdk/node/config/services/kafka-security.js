@@ -149,7 +149,7 @@ function clientAuthOf({ config, images }, listenerConfig, name, hasSasl) {
 /**
  * A clause for each missing file that may have any setting of a broker.
  * @param {Broker} broker
- * @param {boolean} [hasProtocols] Docker creates a missing folder, so it matters only if the listeners must come from it
+ * @param {boolean} [hasProtocols] if not, a missing folder counts too, since the listeners must come from it
  */
 export function gapsOf({ commands, service, gaps = [] }, hasProtocols = true) {
   const propertiesFiles = commands.flatMap(propertiesOf)

@@ -34,7 +34,8 @@ const PORTS = [
  * @type {Record<string, string[] | undefined>}
  */
 const TLS_PREFIXES = { management: ['management.ssl', 'management.listener.ssl_opts'], stompWs: ['web_stomp.ssl'] }
-const PRODUCT = /rabbit|:15672\b/i
+/** What a service that sets RabbitMQ up shows, unlike an app that only waits for it. */
+const SETS_UP = /rabbitmq(ctl|admin)|:15672\/api\/(?!overview|health|alive)|rabbit.*(init|setup)|(init|setup).*rabbit/i
 const MANAGEMENT_LOAD_KEY = 'management.load_definitions'
 const BEFORE_3_10_3 = /^3\.(\d|10\.[0-2])(\.|$)/
 const DEFINITIONS_KEYS = ['load_definitions', MANAGEMENT_LOAD_KEY, 'definitions.local.path']
@@ -99,9 +100,10 @@ export function rabbitmqService(service, context) {
   const vhost = settings.get('default_vhost') || '/'
   const configuredUser = { name: user, password, tags: 'administrator' }
   const isSecured = !isUsualGuest(configuredUser) || replacesGuest(mounted) || settings.has('ssl_options.certfile')
-  const unreadOf = (/** @type {(sender: Service, product: RegExp) => boolean} */ counts) =>
-    context.senders.flatMap((sender) => ((sender === service || counts(sender, PRODUCT)) && unreadPartOf(sender)) || [])
-  const gaps = [...rabbitmqGaps(service, context.warn), ...unreadOf(mentions)]
+  const unreadOf = (/** @type {(sender: Service) => boolean} */ counts) =>
+    context.senders.flatMap((sender) => ((sender === service || counts(sender)) && unreadPartOf(sender)) || [])
+  const setsUp = (/** @type {Service} */ one) => /rabbitmq(,|$)/.test(one.images.join()) || mentions(one, SETS_UP)
+  const gaps = [...rabbitmqGaps(service, context.warn), ...unreadOf(setsUp)]
   doubts.push(...missing, ...closingGaps(gaps, { ...context, isSecured }))
 
   // RabbitMQ creates no default user when it loads definitions at boot. Creating it anyway is harmless if its password
@@ -154,7 +156,12 @@ export function rabbitmqService(service, context) {
   const isLimited = (/** @type {{ tags?: unknown }} */ { tags }) => !/administrator/.test(jsonOf(Object(tags)) ?? '')
   const [cause] =
     others.length > 0
-      ? [...limiting(others), ...missing, ...gaps, ...(others.some(isLimited) ? unreadOf(maySetUp) : [])]
+      ? [
+          ...limiting(others),
+          ...missing,
+          ...gaps,
+          ...(others.some(isLimited) ? unreadOf((one) => maySetUp(one, /rabbit/i)) : []),
+        ]
       : []
   const unenforced = cause ? `${cause}, which could take a right away` : foreignAuthorization(settings)
 

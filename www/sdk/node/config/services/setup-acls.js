@@ -26,13 +26,14 @@ const KNOWN_TOOL =
  * One rule decides: what tabmq can't read or apply keeps the ports closed, unless it can only grant a right. Then no
  * ACL is applied, so that a data folder doesn't keep grants without their limits, and `unenforced` says why.
  * @param {Service[]} services
- * @param {{ setup: import('./setup-commands.js').SetupCommands, foreign: Service[], allowsEveryone: boolean }} context
+ * @param {{ setup: import('./setup-commands.js').SetupCommands, brokers: Service[], foreign: Service[],
+ *   allowsEveryone: boolean }} context
  *   `foreign`: the brokers of clusters that don't start. `allowsEveryone`: a resource is open until it has an ACL, so
  *   each grant takes a right from the others
  * @param {import('./kafka.js').Warn} warn
  * @returns {{ acls: AclEntry[], unenforced?: string }}
  */
-export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
+export function setupAcls(services, { setup, brokers, foreign, allowsEveryone }, warn) {
   const foreignHosts = new Set(foreign.flatMap(({ hosts }) => hosts))
   const isForeign = (/** @type {string[]} */ words) =>
     words.some((word) => word.split(/[=,]/).some((part) => foreignHosts.has(/^(.*):\d+$/.exec(part)?.[1] ?? '')))
@@ -73,7 +74,8 @@ export function setupAcls(services, { setup, foreign, allowsEveryone }, warn) {
       warnings.add(`ACLs may be missing from ${command}, because ${flaw}`)
     }
 
-    const unread = maySetUp(service, PRODUCT) && (unreadPartOf(service) ?? strayCommandOf(service))
+    const unread =
+      (brokers.includes(service) || maySetUp(service, PRODUCT)) && (unreadPartOf(service) ?? strayCommandOf(service))
     if (unread) return closed(`${unread}, which could take a right away`)
   }
 

@@ -9,7 +9,7 @@ const HAS_TOOLS = /(kafka|cp-server|redpanda|rabbitmq)$/
 const STOCK_SCRIPT =
   /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami)\/|(^|\/)(docker-entrypoint|start-kafka|wait-for(-it)?|(kafka|zookeeper)-(server-\w+|shell)|connect-(distributed|standalone|mirror-maker))\.sh$/
 /** In a broker's image, these are its own, too. */
-const START_SCRIPT = /(entrypoint|\/run|start)\.sh$/
+const START_SCRIPT = /(entrypoint|[/-]run|start|launch)\.sh$/
 
 /** @param {Service} service */
 export const hasTools = ({ images }) => images.some((image) => HAS_TOOLS.test(image))
@@ -26,23 +26,23 @@ const isMounted = ({ files }, path) => path.startsWith('/') && files.locate(path
  * @param {boolean} [countsAll] those of its image count too, except for stock scripts
  */
 export function unreadScriptsOf(service, countsAll = hasTools(service), paths = service.unread) {
-  const isStock = (/** @type {string} */ path) =>
-    STOCK_SCRIPT.test(path) || (hasTools(service) && START_SCRIPT.test(path))
+  const isBrokerImage = hasTools(service) || /activemq|artemis|amq-broker/.test(service.images.join())
+  const isStock = (/** @type {string} */ path) => STOCK_SCRIPT.test(path) || (isBrokerImage && START_SCRIPT.test(path))
   return paths
     .filter((path) => isMounted(service, path) || (countsAll && !isStock(path)))
     .map((path) => path.replaceAll(UNKNOWN, '…'))
 }
 
 /**
- * True if a service's name, image or commands mention a broker's product.
+ * True if a service's name, image or commands mention a subject.
  * @param {Service} service
- * @param {RegExp} product
+ * @param {RegExp} subject
  */
-export const mentions = ({ name, images, programs }, product) =>
-  [name, ...images, ...programs.flat()].some((word) => product.test(word))
+export const mentions = ({ name, images, programs }, subject) =>
+  [name, ...images, ...programs.flat()].some((word) => subject.test(word))
 
 /**
- * False for a server that has nothing to do with the product, as far as the file shows.
+ * False for a server that has nothing to do with a broker's product, as far as the file shows.
  * @param {Service} service
  * @param {RegExp} product
  */
