@@ -2,6 +2,10 @@
 // embedded "consumer" protocol).
 import { TabmqOptionError, Value, partitionOf } from '../../base/index.js'
 
+/** @import { PartitionMetadata } from '../../index.js' */
+
+const LEADER_NOT_AVAILABLE = 5
+
 /** The default assigners, by their names on the wire. `RoundRobinAssigner` is kafkajs's name for `roundrobin`. */
 const EAGER = Object.freeze(['range', 'roundrobin', 'RoundRobinAssigner'])
 
@@ -81,21 +85,35 @@ export class Assigners {
 
   /**
    * Calls a program's own assigner to assign the partitions of a group.
-   * @param {{ protocol: string, members: [string, Uint8Array][], topics: string[] }} group
-   * @param {(topics: string[]) => Promise<{ name: string, partitions: any[] }[]>} metadata
+   * @param {{ protocol: string, members: [string, Uint8Array][], topics: string[], partitionCounts: number[] }} group
+   * @param {(topics: string[]) => Promise<PartitionMetadata[][]>} metadata gives no partitions for a missing topic
    * @returns {Promise<[string, Uint8Array][]>}
    */
-  async assign({ protocol, members, topics }, metadata) {
+  async assign({ protocol, members, topics, partitionCounts }, metadata) {
     const assigner = /** @type {Assigner} */ (
       this.#list.find((one) => typeof one !== 'string' && one.name === protocol)
     )
-    this.#cluster.learn(await metadata(topics))
+    const found = await metadata(topics)
+    this.#cluster.learn(topics.map((name, at) => ({ name, partitions: withAtLeast(partitionCounts?.[at] ?? 0, found[at]) })))
     const assignments = await assigner.assign({
       members: members.map(([memberId, bytes]) => ({ memberId, memberMetadata: valueOf(bytes) })),
       topics,
     })
     return assignments.map(({ memberId, memberAssignment }) => [memberId, memberAssignment])
   }
+}
+
+/**
+ * Adds partitions without a leader, for a topic that was deleted since the consumer counted them. If it comes back as
+ * it was, no rebalance follows, so they must be assigned already.
+ * @param {number} count
+ * @param {PartitionMetadata[]} partitions
+ */
+function withAtLeast(count, partitions) {
+  const absent = { partitionErrorCode: LEADER_NOT_AVAILABLE, leader: -1, replicas: [], isr: [], offlineReplicas: [] }
+  const all = [...partitions]
+  while (all.length < count) all.push({ ...absent, partitionId: all.length })
+  return all
 }
 
 /** @param {Uint8Array} bytes */

@@ -331,7 +331,7 @@ export class Consumer {
       log: this.#log,
       events: this.#events,
       assigners: this.#assigners,
-      topicMetadata: (names) => this.#ask((admin) => admin.call({ call: 'fetchTopicMetadata', topics: names })),
+      topicMetadata: (names) => this.#ask((admin) => Promise.all(names.map((name) => partitionsIn(admin, name)))),
       inheritedPause: isRestart ? this.#lastRun?.owedPause : undefined,
       crashed,
     })
@@ -491,3 +491,15 @@ async function topicNames(admin) {
   const topics = await admin.call({ call: 'fetchTopicMetadata' })
   return topics.filter(({ internal, name }) => !internal && name !== JOURNAL_TOPIC).map(({ name }) => name)
 }
+
+/**
+ * A topic's partitions, or none if the brokers don't tell them, as while it is missing.
+ * @param {AdminHost} admin
+ * @param {string} topic
+ * @returns {Promise<import('../../index.js').PartitionMetadata[]>}
+ */
+const partitionsIn = (admin, topic) =>
+  admin.call({ call: 'fetchTopicMetadata', topics: [topic] }).then(
+    ([{ partitions }]) => partitions,
+    () => [],
+  )

@@ -39,7 +39,7 @@ const WARNINGS_MS = 1000
  * @property {import('../common/logger.js').Logger} log
  * @property {import('../common/client-events.js').ClientEvents} events
  * @property {import('./assigners.js').Assigners} assigners
- * @property {(topics: string[]) => Promise<any[]>} topicMetadata
+ * @property {(topics: string[]) => Promise<import('../../index.js').PartitionMetadata[][]>} topicMetadata
  * @property {import('./on-failure.js').Failures} failures
  * @property {import('./handlers.js').Handlers} handlers
  * @property {import('../common/delivered-offsets.js').DeliveredOffsets} delivered
@@ -308,7 +308,7 @@ export class ConsumerRun {
 
   /**
    * Assigns the group's partitions with the program's own assigner. Called when this consumer leads its group.
-   * @param {{ generationId: number, protocol: string, members: [string, Uint8Array][], topics: string[] }} group
+   * @param {{ generationId: number } & Parameters<import('./assigners.js').Assigners['assign']>[0]} group
    */
   async #assign(group) {
     const { assigners, topicMetadata } = this.#parts
