@@ -12,6 +12,7 @@ export {
   hasRows,
   listAcls,
   ownConfigs,
+  replicationFactorOf,
   sparingOutbox,
   topicConfigs,
   topicIdOf,

@@ -83,7 +83,7 @@ export class Decisions {
     }
   }
 
-  #ensureTopic = serial(async () => void (await this.#parts.retentionGuard.letters(this.topic)))
+  #ensureTopic = serial(async () => void (await this.#parts.retentionGuard.letters(this.topic, this.#parts.topic)))
 
   refresh = serial(async () => {
     const { reader, group } = this.#parts

@@ -187,7 +187,7 @@ export class Failures {
    */
   async add({ partition, topicId }, record, details) {
     const { retentionGuard, topic, deadLetterTopic, group } = this.#parts
-    await retentionGuard.letters(deadLetterTopic)
+    await retentionGuard.letters(deadLetterTopic, topic)
     await this.#writer.write(deadLetterTopic, withOrigin(record, topicId), { topic, partition, group, ...details })
   }
 

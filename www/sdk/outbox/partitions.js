@@ -1,6 +1,7 @@
 // The partitions of an outbox that this tab sends: finds out where to resume, reads their records, and commits the
 // progress.
-import { sleep } from '../platform/index.js'
+import { KafkaJSTimeout } from '../base/index.js'
+import { sleep, within } from '../platform/index.js'
 import { topicIdOf } from '../kafka/index.js'
 import { MemoryBudget } from './memory.js'
 import { NOTHING_COMMITTED, commitsOf, noProgress, progressOf } from './progress.js'
@@ -9,6 +10,8 @@ import { Undelivered } from './undelivered.js'
 
 /** The pause after an error of the brokers, in ms. */
 const PAUSE_MS = 1000
+/** How long a request waits to learn that its records still exist, in ms. Meanwhile other partitions lack its slot. */
+const CONFIRM_MS = 5000
 /** Kafka's offset for the first record of a partition. */
 const EARLIEST = '-2'
 
@@ -215,13 +218,51 @@ export class Partitions {
    * @param {Undelivered} undelivered
    */
   async #isCurrent(undelivered) {
-    const { partition, topicId, left } = undelivered
-    if ((await topicIdOf(this.#parts.admin, this.#parts.topic)) !== topicId && !left.aborted) {
-      this.#leave(undelivered)
-      const earlier = this.#assigned.get(partition)
-      if (earlier) this.#assigned.set(partition, this.#open(partition, this.#loadCommits(), earlier))
+    if ((await topicIdOf(this.#parts.admin, this.#parts.topic)) !== undelivered.topicId) this.#reopen(undelivered)
+    return !undelivered.left.aborted
+  }
+
+  /**
+   * Resolves with true if the brokers still have a partition's records that are in memory. Otherwise, and if they don't
+   * tell, it is read anew. Their events can't replace the question, because they arrive after a deletion has resolved.
+   * @param {Undelivered} undelivered
+   */
+  async confirm(undelivered) {
+    const { admin, topic, log, signal } = this.#parts
+    const { partition } = undelivered
+    try {
+      const asked = [
+        admin.listOffsets({ topic, partitions: [partition], at: 'logStart' }),
+        this.#isCurrent(undelivered),
+      ]
+      const [[{ offset }]] = await within(CONFIRM_MS, Promise.all(asked), () => new KafkaJSTimeout('No answer'))
+      if (undelivered.firstQueued < Number(offset)) this.#reopen(undelivered)
+    } catch (error) {
+      log.info(`The records are read again: ${error.message}`, { partition, error })
+      this.#reopen(undelivered, sleep(PAUSE_MS, signal))
     }
-    return !left.aborted
+    return !undelivered.left.aborted
+  }
+
+  /**
+   * Drops a partition's records from memory, aborts their requests, and goes on from its commit.
+   * @param {Undelivered} undelivered
+   * @param {Promise<unknown>} [pause]
+   */
+  #reopen(undelivered, pause = Promise.resolve()) {
+    const { partition, left } = undelivered
+    if (left.aborted) return
+    this.#leave(undelivered)
+    const earlier = this.#assigned.get(partition)
+    if (earlier)
+      this.#assigned.set(
+        partition,
+        this.#open(
+          partition,
+          pause.then(() => this.#loadCommits()),
+          earlier,
+        ),
+      )
   }
 
   /**

@@ -1,9 +1,22 @@
 // Keeps the records of the outbox from expiring and from being compacted, and its dead letters from expiring, also in a
 // topic that was deleted and created again.
 import { COMPACTION_LIMIT, ConfigResourceTypes } from '../base/index.js'
-import { KEEP, NO_COMPACTION, POLICY, ownConfigs, topicIdOf, unlessUnknown } from '../kafka/index.js'
+import {
+  KEEP,
+  NO_COMPACTION,
+  POLICY,
+  askUntil,
+  ownConfigs,
+  replicationFactorOf,
+  topicIdOf,
+  unlessUnknown,
+} from '../kafka/index.js'
 
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
+
+const { TOPIC } = ConfigResourceTypes
+/** The pause before a missing topic is asked for again, in ms. */
+const PAUSE_MS = 10
 
 const NO_RETENTION = KEEP.filter(({ name }) => name !== POLICY)
 
@@ -35,34 +48,69 @@ export class RetentionGuard {
    * @param {string} topic
    */
   records(topic) {
-    return this.#keep(topic, async (existing) => {
+    return this.#keep(
+      topic,
       // Only a creation names the policy, because a table may make the topic compacted at any moment.
-      if (!existing) await this.#admin.createTopics({ topics: [{ topic, configEntries: [...KEEP, NO_COMPACTION] }] })
-      return existing?.[COMPACTION_LIMIT] ? NO_RETENTION : [...NO_RETENTION, NO_COMPACTION]
-    })
+      async () => ({ topic, configEntries: [...KEEP, NO_COMPACTION] }),
+      (own) => (own[COMPACTION_LIMIT] ? NO_RETENTION : [...NO_RETENTION, NO_COMPACTION]),
+    )
   }
 
   /**
    * Ensures that the dead-letter topic exists and keeps its records. Configs that the program has set on it stay.
    * @param {string} topic
+   * @param {string} source a new topic gets as many replicas as this one has
    */
-  letters(topic) {
-    return this.#keep(topic, async (existing) =>
-      DEAD_LETTER_CONFIGS.filter(({ name }) => existing?.[name] === undefined),
+  letters(topic, source) {
+    return this.#keep(
+      topic,
+      async () => {
+        const replicationFactor = await replicationFactorOf(this.#admin, source)
+        return { topic, replicationFactor, configEntries: DEAD_LETTER_CONFIGS }
+      },
+      (own) => DEAD_LETTER_CONFIGS.filter(({ name }) => own[name] === undefined),
     )
   }
 
   /**
    * @param {string} topic
-   * @param {(existing: Record<string, string> | undefined) => Promise<typeof KEEP>} configs gets the topic's own ones
+   * @param {() => Promise<import('../index.js').TopicSpec>} spec for a topic that is missing
+   * @param {(own: Record<string, string>) => typeof KEEP} configs the ones to set, given the topic's own
    */
-  async #keep(topic, configs) {
-    const configuredId = this.#ids.get(topic)
-    if (configuredId && configuredId === (await topicIdOf(this.#admin, topic).catch(unlessUnknown))) return configuredId
-    const existing = await ownConfigs(this.#admin, ConfigResourceTypes.TOPIC, topic).catch(unlessUnknown)
-    await this.#admin.ensureTopics({ topics: [{ topic, configEntries: await configs(existing) }] })
-    const id = await topicIdOf(this.#admin, topic)
-    this.#ids.set(topic, id)
-    return id
+  #keep(topic, spec, configs) {
+    const admin = this.#admin
+    return againWhileMissing(async () => {
+      let id = await topicIdOf(admin, topic).catch(unlessUnknown)
+      if (id && id === this.#ids.get(topic)) return id
+      // A topic that is deleted again would never get leaders.
+      if (!id) await admin.createTopics({ topics: [await spec()], waitForLeaders: false })
+      id ??= await topicIdOf(admin, topic)
+
+      const configEntries = configs(await ownConfigs(admin, TOPIC, topic))
+      if (configEntries.length > 0)
+        await admin.alterConfigs({ resources: [{ type: TOPIC, name: topic, configEntries }] })
+      this.#ids.set(topic, id)
+      return id
+    })
   }
+}
+
+/**
+ * Repeats work that creates its topics, for some seconds, while a broker lags or a reset deletes them again.
+ * @template T
+ * @param {() => Promise<T>} work
+ */
+export async function againWhileMissing(work) {
+  /** @type {Promise<T> | undefined} */
+  let last
+  const isMissing = (/** @type {{ type?: string }} */ { type }) => type === 'UNKNOWN_TOPIC_OR_PARTITION'
+  await askUntil(
+    () =>
+      (last = work()).then(
+        () => true,
+        (error) => !isMissing(error),
+      ),
+    PAUSE_MS,
+  )
+  return /** @type {Promise<T>} */ (last)
 }

@@ -1,7 +1,7 @@
 // Calls the program's `send` function for the records that are due, and acts on its results.
 import { KafkaJSError, KafkaJSTimeout, TabmqOptionError, isRejection } from '../base/index.js'
 import { Network, isOffline, judge } from '../delivery/index.js'
-import { asking, nextTask } from '../platform/index.js'
+import { asking, nextTask, sleep } from '../platform/index.js'
 import { nameOf } from './letters.js'
 import { Mixer } from './mixer.js'
 import { copyOf } from './records.js'
@@ -9,6 +9,8 @@ import { Scheduler } from './scheduler.js'
 
 /** After calling `send` for this many ms, the outbox lets the page's other tasks run. */
 const TIME_SLICE_MS = 20
+/** How long a stop waits for running requests, in ms. It can't wait for their end, because one may await the stop. */
+const STOP_MS = 2000
 /** A request that takes this many ms to fail has held up the other keys, just like one that times out. */
 const SLOW_FAILURE_MS = 1000
 /**
@@ -51,6 +53,8 @@ export class Sender {
   #isDispatchDue = false
   /** @type {Set<Promise<void>>} */
   #sending = new Set()
+  /** @type {Set<AbortController>} */
+  #requests = new Set()
   /** How often the pauses were ended early. */
   #wakes = 0
   #hasLastFailed = false
@@ -72,9 +76,13 @@ export class Sender {
     })
   }
 
-  /** Resolves when the requests that have begun are done. */
+  /** For a stop. Resolves when the requests that have begun are done, or were aborted for taking too long. */
   async finished() {
-    await Promise.all(this.#sending)
+    const done = new AbortController()
+    const sending = Promise.all(this.#sending).finally(() => done.abort())
+    await sleep(STOP_MS, done.signal)
+    for (const request of this.#requests) request.abort(this.#parts.signal.reason)
+    await sending
   }
 
   /** Ends the outbox's own pauses. */
@@ -134,10 +142,12 @@ export class Sender {
    * @param {Share[]} shares
    */
   async #deliver(undelivered, shares) {
-    const { failures, options, counted, showError, crash } = this.#parts
+    const { failures, options, partitions, hold, signal, counted, showError, crash } = this.#parts
     const records = shares.flatMap((share) => share.records)
     const letters = records.flatMap((record) => undelivered.letterOf(record) ?? [])
-    if (letters.length > 0 && !(await this.#mayResend(undelivered, shares, letters))) return
+    const isStored = async () =>
+      (letters.length === 0 || (await this.#mayResend(undelivered, shares, letters))) && partitions.confirm(undelivered)
+    if (!(await asking(isStored, signal).catch(() => false)) || signal.aborted || hold.current) return
 
     const wakes = this.#wakes
     const wasOffline = this.#network.track()
@@ -160,6 +170,8 @@ export class Sender {
       crash(new TabmqOptionError('send', `must return the server's response, or true. ${stopped}`))
     } else {
       const { error, isAnswer, waitMs = 0 } = verdict
+      // The stop may have caused it, which must cost the records no try.
+      if (signal.aborted && !isAnswer && !isRejection(error)) return
       if (error instanceof KafkaJSTimeout || performance.now() - startedAt >= SLOW_FAILURE_MS) this.#scheduler.stalled()
       const isFirstFailure = !shares[0].keyQueue.hasFailed
       const isOfflineFailure = wasOffline() && !isAnswer && !isRejection(error)
@@ -169,7 +181,7 @@ export class Sender {
       }
       if (!isOfflineFailure) undelivered.failed(records)
       if (!isOfflineFailure && waitMs === 0) this.#mixerOf(undelivered)?.narrow(shares)
-      this.#parts.hold.extend(waitMs)
+      hold.extend(waitMs)
 
       const mustPause = await this.#handleFailure(undelivered, shares[0].keyQueue, records, error)
       // If the pauses were ended while this request ran, the network or the login may have recovered, so it is retried
@@ -186,12 +198,12 @@ export class Sender {
    * @param {import('./letters.js').Letter[]} letters
    */
   async #mayResend(undelivered, shares, letters) {
-    const { failures, hold, signal } = this.#parts
+    const { failures } = this.#parts
     if (!(await this.#succeeds(failures.refuseOutdated(letters)))) return void this.#pause(undelivered, shares)
     const hasWithdrawn = shares.map(({ keyQueue }) =>
       undelivered.withdraw(keyQueue, (one) => one.row !== 'current' || !failures.isRetrying(one)),
     )
-    return !hasWithdrawn.includes(true) && !undelivered.left.aborted && !signal.aborted && !hold.current
+    return !hasWithdrawn.includes(true)
   }
 
   /**
@@ -280,6 +292,7 @@ export class Sender {
       timeout,
     )
     undelivered.left.addEventListener('abort', end)
+    this.#requests.add(ending)
 
     const copies = records.map((record) => ({
       // `send` may change or transfer the bytes, and a retry needs the original ones.
@@ -294,6 +307,7 @@ export class Sender {
       return { error }
     } finally {
       clearTimeout(timer)
+      this.#requests.delete(ending)
       undelivered.left.removeEventListener('abort', end)
     }
   }

@@ -211,6 +211,12 @@ export class Undelivered {
     return count
   }
 
+  /** The lowest offset in the keys' queues, without dead letters. Infinity if there is none. */
+  get firstQueued() {
+    const [first = Infinity] = this.tries.keys()
+    return first === this.#unread[0] ? Infinity : first
+  }
+
   /** The first offset that is neither in memory, done, nor known to be lost. */
   get nextToRead() {
     const next =

@@ -24,7 +24,7 @@ import { flush } from './flush.js'
 import { Hold } from './hold.js'
 import { LogReader } from './log-reader.js'
 import { Losses } from './losses.js'
-import { RetentionGuard } from './retention-guard.js'
+import { RetentionGuard, againWhileMissing } from './retention-guard.js'
 import { onlyOne } from './only-one.js'
 import { checkOptions } from './options.js'
 import { Partitions } from './partitions.js'
@@ -170,13 +170,15 @@ export class Upstream {
   async #start() {
     const { topic, deadLetterTopic } = this.#options
     const { events } = this.#consumer
-    // Reading the commits fails if a newer tabmq has written them, so it comes before any change.
-    const commits = await commitsOf(this.#admin, topic)
-    await this.#failures.checkLetterTopic(commits)
-    const topicId = await this.#retentionGuard.records(topic)
-    await this.#losses.begin(topicId, commits)
+    await againWhileMissing(async () => {
+      // Reading the commits fails if a newer tabmq has written them, so it comes before any change.
+      const commits = await commitsOf(this.#admin, topic)
+      await this.#failures.checkLetterTopic(commits)
+      const topicId = await this.#retentionGuard.records(topic)
+      await this.#losses.begin(topicId, commits)
+    })
     // The dead-letter topic is created before its first record, so that people can watch it.
-    await this.#retentionGuard.letters(deadLetterTopic)
+    await this.#retentionGuard.letters(deadLetterTopic, topic)
 
     const { clusterId } = await this.#admin.describeCluster()
     this.#failures.idPrefix = `${clusterId}.`
@@ -224,7 +226,10 @@ export class Upstream {
     this.#publishCounts()
     this.#updatePersisted(isPersisted)
     for (const undelivered of this.#partitions.ready) {
-      this.#partitions.noteStart(undelivered, this.#counter.countOf(undelivered)?.logStart ?? 0)
+      const logStart = this.#counter.countOf(undelivered)?.logStart
+      // A deletion also ends the requests that are running, and frees the memory of those that pause.
+      if (undelivered.firstQueued < (logStart ?? Infinity)) this.#partitions.confirm(undelivered)
+      this.#partitions.noteStart(undelivered, logStart ?? 0)
       undelivered.skipTo(this.#counter.idleEnd(undelivered))
       this.#partitions.save(undelivered)
     }
@@ -338,7 +343,7 @@ export class Upstream {
     this.#store.set({ isActive: false })
   }
 
-  /** Waits for the running calls of `send`, at most for `timeout`, and lets another tab continue. */
+  /** Waits briefly for the running calls of `send`, and lets another tab continue. */
   async stop() {
     this.#end()
     await this.#sender.finished()

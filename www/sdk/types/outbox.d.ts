@@ -144,6 +144,9 @@ export interface Upstream extends AsyncDisposable {
   readonly retry: (id: string) => Promise<boolean>
   /** Discards a failed record. A table keeps its row. False for any other record, because that may be on its way. */
   readonly cancel: (id: string) => Promise<boolean>
-  /** Waits for running calls of `send`, and lets another tab continue. The records stay in the topic. */
+  /**
+   * Lets another tab continue. Running calls of `send` get two seconds, and then their signal is aborted. The records
+   * stay in the topic. `send` itself may await this.
+   */
   stop(): Promise<void>
 }

@@ -1,6 +1,7 @@
 // Dead letters: copies of the records that a program could not process, in a topic of their own. Their headers have the
 // names that share groups use (KIP-1191).
 import { ConfigResourceTypes, messageOf } from '../../base/index.js'
+import { replicationFactorOf } from '../admin/index.js'
 
 /** Configs of a topic whose records nobody has dealt with yet: they must not expire. */
 export const KEEP = [
@@ -41,8 +42,8 @@ export class DeadLetters {
   #topics = new Set()
 
   /**
-   * @param {Pick<import('../../index.js').Admin, 'createTopics' | 'describeConfigs' | 'listTopics' | 'disconnect'>}
-   *   admin
+   * @param {Pick<import('../../index.js').Admin, 'createTopics' | 'describeConfigs' | 'describeTopics' | 'listTopics' |
+   *   'disconnect'>} admin
    * @param {Pick<import('../../index.js').Producer, 'send' | 'disconnect'>} producer
    */
   constructor(admin, producer) {
@@ -58,8 +59,9 @@ export class DeadLetters {
    */
   async #prepare(topic, source) {
     if (this.#topics.has(topic)) return
+    const replicationFactor = await replicationFactorOf(this.#admin, source)
     const create = (/** @type {typeof KEEP} */ more) =>
-      this.#admin.createTopics({ topics: [{ topic, configEntries: [...KEEP, ...more] }] })
+      this.#admin.createTopics({ topics: [{ topic, replicationFactor, configEntries: [...KEEP, ...more] }] })
     try {
       const resource = { type: ConfigResourceTypes.TOPIC, name: source, configNames: [BATCH_BYTES_CONFIG] }
       const [{ configEntries }] = (await this.#admin.describeConfigs({ resources: [resource] })).resources
