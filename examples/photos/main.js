@@ -17,6 +17,7 @@ addEventListener('focus', showBusy)
 showBusy()
 $('#busy').onchange = ({ target }) => (document.cookie = `photos-busy=${target.checked}`)
 
+// An app with logins puts the user's id into the name, and calls `cluster.destroy()` at a logout.
 const cluster = await createCluster({ name: 'photos', brokers: 1 })
 const resizes = await openJobs(cluster, 'resizes')
 const uploads = await openJobs(cluster, 'uploads')

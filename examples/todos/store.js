@@ -32,6 +32,7 @@ async function keepPulling(todos, outbox) {
 }
 
 export async function openStore() {
+  // An app with logins puts the user's id into the name, and calls `cluster.destroy()` at a logout.
   const cluster = await createCluster({ name: 'todos' })
   const todos = cluster.kafka().table({ topic: 'todos', decode: 'json' })
   const outbox = await cluster.upstream({ topic: 'todos', send, mixKeys: true })
