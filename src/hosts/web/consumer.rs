@@ -318,7 +318,7 @@ pub(super) fn event_object(event: &ConsumerEvent) -> (&'static str, JsValue) {
             set(&payload, "protocol", &protocol.into());
             set(&payload, "members", &members.collect::<Array>());
             let (names, counts) = (Array::new(), Array::new());
-            for (topic, count) in &topics {
+            for (topic, count) in topics {
                 names.push(&topic.as_str().into());
                 counts.push(&(*count).into());
             }
