@@ -85,8 +85,8 @@ export interface WorkOptions {
   /** Takes no jobs while the browser is offline, not even those that need no network. Default: false. */
   waitWhileOffline?: boolean
   /**
-   * A returned 4xx fails the job at once, unless it is 401, 407, 408, 421, 425 or 429, or has a `Retry-After`. A result
-   * of `false` fails the attempt. Default: false.
+   * A returned 4xx fails the job at once, unless it is 401, 407, 408, 421, 425 or 429, or has a `Retry-After`.
+   * An HTML page is retried too. Default: false.
    */
   strictResponses?: boolean
   /** Closes the worker. */
@@ -154,7 +154,7 @@ export interface JobDone {
   /** Only if the handler has returned an HTTP response. */
   response?: {
     status: number
-    /** Its JSON. Undefined if it is no JSON, is above 1 MiB, was read by the handler, or takes over 3 seconds. */
+    /** Its JSON. Undefined if it is no JSON, is above 1 MiB, or was read by the handler. */
     body: unknown
   }
 }

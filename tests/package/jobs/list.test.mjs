@@ -1,6 +1,6 @@
 // What an upload screen uses of tabmq/jobs, in Node: ids, the list, events, cancelling, and the rules for responses.
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
+import { getEventListeners, once } from 'node:events'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
@@ -129,12 +129,24 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
 
   await part('with strictResponses, only an acceptance counts', async (jobs) => {
     const status = (status) => () => new Response('', { status })
-    const answers = { redirected, page, 401: status(401), 404: status(404), false: () => false, 201: status(201) }
+    const stale = () => new Response('<!doctype html>', { status: 422, headers: { 'content-type': 'text/html' } })
+    const answers = {
+      redirected,
+      page,
+      stale,
+      401: status(401),
+      404: status(404),
+      false: () => false,
+      201: status(201),
+    }
     for (const id of Object.keys(answers).sort()) await jobs.add(id, { id, backoff: 1e7 })
     jobs.work(({ id }) => answers[id](), { strictResponses: true })
-    await shows(jobs, '401 delayed 1, 404 failed 1, false delayed 1, page delayed 1, redirected delayed 1')
+    await shows(
+      jobs,
+      '401 delayed 1, 404 failed 1, false delayed 1, page delayed 1, redirected delayed 1, stale delayed 1',
+    )
     const errors = (await jobs.list()).map(({ error }) => String(error)).join('\n')
-    assert.match(errors, /^Error: .*401\nRejectError: .*404\nError: The handler.*false\n.*HTML.*\n.*redirected/)
+    assert.match(errors, /^Error: .*401\nRejectError: .*404\nError: The result is false\n.*HTML.*\n.*redirected/)
   })
 
   await part('without an option, a job is deleted only if its result shows no failure', async (jobs) => {
@@ -144,10 +156,17 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
       ...[new Error('no'), { ok: false }, { data: null, error: new Error('no') }, { error: { message: 'no' } }],
       ...[Promise.all([status(200), status(500)]), Promise.allSettled([status(500)]), [false, status(500)]],
       { photo: status(201), thumbnail: status(500) },
+      ...[false, [true, false], { errors: [{ message: 'no' }] }, Response.json({ errors: [{ message: 'no' }] })],
       { status: 403, statusText: '', getResponseHeader: () => null },
       { status: 200, headers: {}, config: { url: '/photos' }, request: { responseURL: 'https://album.example/login' } },
     ]
-    const done = [undefined, false, [true, false], { url: '/7', error: null }, { check: { status: 404 } }, status(201)]
+    const done = [
+      undefined,
+      { imported: 9, errors: ['line 3'] },
+      { url: '/7', error: null },
+      { check: { status: 404 } },
+      status(201),
+    ]
     const results = [...refused, ...done]
     for (const at of results.keys()) await jobs.add(at, { id: `${at}`, backoff: 1e7 })
     jobs.work(({ data }) => results[data])
@@ -182,6 +201,33 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
     assert.equal(isClosed, false)
     ends[1]()
     await closing
+  })
+
+  await part('a request that is aborted together with its worker costs no attempt', async (jobs) => {
+    await jobs.add(1, { id: 'a', attempts: 1 })
+    for (const reason of [undefined, new Error('The view was left')]) {
+      const view = new AbortController()
+      const { signal } = view
+      const worker = jobs.work(() => once(signal, 'abort').then(() => signal.throwIfAborted()), { signal })
+      await until('it runs', () => getEventListeners(signal, 'abort').length === 2)
+      view.abort(reason)
+      await worker.close()
+      await shows(jobs, 'a waiting 0')
+    }
+  })
+
+  await part('closing more workers than maxInterruptions does not fail a job', async (jobs) => {
+    await jobs.add(1, { id: 'a', attempts: 1, maxInterruptions: 1 })
+    for (let round = 0; round < 4; round++) {
+      let closing
+      const worker = jobs.work(() => {
+        closing = worker.close()
+        throw new DOMException('The view was left', 'AbortError')
+      })
+      await until('it has run', () => closing !== undefined)
+      await closing
+    }
+    await shows(jobs, 'a waiting 0')
   })
 
   await part('a signal closes a worker, or the jobs', async ({ name }) => {

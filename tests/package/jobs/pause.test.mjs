@@ -108,7 +108,7 @@ test('answers of a server', { timeout: 180_000 }, async (t) => {
     await late.close()
   })
 
-  await part('done has the response, and no body holds up a job', async (jobs, other) => {
+  await part('done has the response with its JSON, however late that is', async (jobs, other) => {
     const done = eventsOf(other, 'done')
     let send
     const slow = new ReadableStream({ start: (controller) => (send = controller) })
@@ -123,7 +123,7 @@ test('answers of a server', { timeout: 180_000 }, async (t) => {
     }
     for (const id of Object.keys(answers)) await jobs.add(1, { id })
     jobs.work(({ id }) => answers[id](), { strictResponses: true })
-    await isEmpty(jobs)
+    await until('the body is awaited', () => slow.locked)
     send.enqueue(Buffer.from('"late"'))
     send.close()
     await until('all are announced', () => done.length === 7)
@@ -136,6 +136,19 @@ test('answers of a server', { timeout: 180_000 }, async (t) => {
       xhr: [200, [1]],
       axios: [200, { a: 1 }],
     })
+  })
+
+  await part('a status in a body, or of an HTML page, pauses the jobs', async (jobs) => {
+    const page = new Response('<html>', { status: 401, headers: { 'content-type': 'text/html' } })
+    for (const answer of [Response.json({ status: 401 }), page]) {
+      const worker = jobs.work(() => answer, { strictResponses: true, pauseOnStatus: [401] })
+      await jobs.add(1, { attempts: 1, backoff: 1e7 })
+      await until('it is paused', async () => (await jobs.counts()).paused?.status === 401)
+      await worker.close()
+      assert.equal((await jobs.counts()).waiting, 1)
+      await jobs.clear()
+      await jobs.resume()
+    }
   })
 
   await part('failed tells of the last attempt, and adding its id again warns', async (jobs, other) => {

@@ -15,9 +15,12 @@ test('a record leaves the topic only when the server has accepted or refused it'
   const cases = [
     ['delivered', 200, { 'content-type': 'application/json' }, '{}'],
     ['delivered', 200, HTML, 'OK'],
-    ['delivered', 201, HTML, PAGE],
     // A body of null never ends.
-    ['delivered', 200, {}, null],
+    ['delivered', 200, { 'content-type': 'text/event-stream' }, null],
+    ['waits', 200, {}, null],
+    ['waits', 200, {}, '{"errors":[{"message":"Not authenticated"}]}'],
+    ['waits', 200, { 'content-type': 'application/json' }, '{"ok":false,"error":"token_expired"}'],
+    ...[201, 409, 413, 422].map((status) => ['waits', status, HTML, PAGE]),
     ['waits', 200, HTML, PAGE],
     ['waits', 202, HTML, PAGE],
     ['waits', 200, HTML, 'Please log in <a href="/login">here</a>'],
@@ -64,6 +67,15 @@ test('a record leaves the topic only when the server has accepted or refused it'
     await Promise.all(outcomes),
     cases.map(([outcome]) => outcome),
   )
+})
+
+test("a dead letter has the server's reason", async (t) => {
+  const cluster = await quietCluster(t)
+  const send = () => ({ data: null, error: { message: 'No such product' }, status: 409, statusText: 'Conflict' })
+  const outbox = await cluster.upstream({ topic: 'orders', send })
+  await sendTo(cluster.kafka().producer(), 'orders', 'two apples')
+  await until('it is a dead letter', () => outbox.getSnapshot().failed)
+  assert.equal((await outbox.failed())[0].error.message, 'The server answered 409 Conflict: No such product')
 })
 
 test('a send that returns nothing or a parsed body stops the outbox of each tab, and loses no record', async (t) => {

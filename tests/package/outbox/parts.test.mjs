@@ -15,7 +15,7 @@ import { seeded } from '../../support/seeded.mjs'
 const HTML = { 'content-type': 'text/html' }
 const PAGE = '\n<!DOCTYPE html><title>Log in</title>'
 const LATER = { 'Retry-After': '7' }
-const POLICY = { name: 'send', isFinal: (status) => [400, 422].includes(status), failsOnFalse: true }
+const POLICY = { name: 'send', isFinal: (status) => [400, 422].includes(status) }
 
 /** @param {() => unknown} send */
 async function outcome(send) {
@@ -84,6 +84,7 @@ test('the results of libraries, other realms and plain functions are understood'
       { parts: await Promise.allSettled([ok, busy]) },
       { photo: axios('https://shop.example/login') },
       { data: null, errors: [{ message: 'Unauthorized' }] },
+      { errors: [{ message: 'Unauthorized' }] },
       { type: 'opaque', status: 0, ok: false },
       { title: 'Service Unavailable', status: 503 },
       { data: undefined, response: busy },
@@ -241,7 +242,7 @@ test('HTML that never arrives is no acceptance', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] })
   const judged = outcome(() => new Response(new ReadableStream(), { headers: HTML }))
   await new Promise(setImmediate)
-  t.mock.timers.tick(10_000)
+  t.mock.timers.tick(30_000)
   assert.equal(await judged, 'again')
 })
 

@@ -3,22 +3,13 @@
 // lost. docs/browser/outbox.md has the rules.
 import { RejectError, isRejection, messageOf, tagOf } from '../base/index.js'
 import { isError, isList, isObject, nestedOutcomes } from './nested.js'
-import { BEGINNING, HttpResponse } from './response.js'
+import { isPage } from './page.js'
+import { HttpResponse } from './response.js'
 import { waitOf } from './retry-after.js'
 
-/**
- * The statuses with which others than the endpoint serve their pages: captive portals, bot checks, the fallbacks of
- * single-page apps, and proxies that refuse a header, such as too large a cookie.
- */
-const PAGE_STATUSES = [200, 202, 203, 400]
 const MULTI_STATUS = 207
-/** Express, Flask and PHP call a plain "OK" text/html, so the body decides. A page in UTF-16 has zero bytes. */
-const MARKUP = /<[a-z!?/\0]/i
-/** The strings of JSON may contain tags, but those of a whole page count anywhere. */
-const JSON_START = /^\s*[{["]/
-const PAGE_TAG = /<(!doctype|html|head|body|meta|script|form)\b/i
-/** A body of at most this many bytes is not an HTML page. */
-const SHORT_BYTES = 32
+/** The most characters of a server's reason that an error repeats. */
+const REASON_LENGTH_MAX = 1000
 
 /**
  * Why the work is not accepted.
@@ -39,7 +30,6 @@ const SHORT_BYTES = 32
  * @typedef {Object} Policy
  * @property {string} name the name of the program's function, for errors
  * @property {(status: number) => boolean} isFinal true if no retry can help after this status
- * @property {boolean} failsOnFalse
  */
 
 /**
@@ -52,7 +42,7 @@ const SHORT_BYTES = 32
 export async function judge(run, policy, seen) {
   try {
     const result = await run()
-    return isObject(result) ? await judgeObject(result, policy, seen) : judgePrimitive(result, policy)
+    return isObject(result) ? await judgeObject(result, policy, seen) : judgePrimitive(result)
   } catch (error) {
     return failureOfThrown(error)
   }
@@ -60,11 +50,10 @@ export async function judge(run, policy, seen) {
 
 /**
  * @param {unknown} result
- * @param {Policy} policy
  * @returns {Verdict}
  */
-function judgePrimitive(result, { name, failsOnFalse }) {
-  if (result === false && failsOnFalse) return { error: new Error(`${name} resolved with false`) }
+function judgePrimitive(result) {
+  if (result === false) return { error: new Error('The result is false') }
   return result === true ? 'accepted' : 'unknown'
 }
 
@@ -80,27 +69,42 @@ async function judgeObject(result, policy, seen = new Set()) {
 
   const response = HttpResponse.of(result)
   if (response) {
-    seen.add(result.response)
-    response.release()
-    const failure = await failureOfResponse(response, policy)
+    const failure = await failureOfResponse(response, result, policy, seen).finally(() => response.release())
     if (failure) return failure
+    seen.add(result.response)
   }
 
-  const { status, ok, error, errors } = result
+  const { status, ok, error } = result
   // A result of Promise.allSettled.
   if (status === 'rejected' && 'reason' in result) return failureOfThrown(result.reason)
-  if (status === 'fulfilled') return judge(() => result.value, policy, seen)
+  if (status === 'fulfilled' && 'value' in result) return judge(() => result.value, policy, seen)
   // Many libraries resolve with `{ data, error }` instead of throwing.
-  if (error && typeof error !== 'function') return failureOfThrown(error)
-  // GraphQL's form of the same.
-  if ('data' in result && Array.isArray(errors) && errors.length > 0) return failureOfThrown(errors[0])
-  if (ok === false) return { error: new Error(`${policy.name} resolved with ok: false`) }
+  if (error && typeof error !== 'function') return failureOfThrown((error === true && reasonIn(result)) || error)
+  if (hasErrors(result)) return failureOfThrown(result.errors[0])
+  if (ok === false) return { error: new Error(`The result has ok: false${suffixOf(reasonIn(result))}`) }
+
+  // A library's `data` is the body that it has parsed.
+  const isWrapper = error === null && 'data' in result
+  const refusal = isWrapper || (response && result.response) ? await failureInBody(result.data, policy, seen) : null
+  if (refusal) return refusal
 
   // What is nested can show a failure, but no acceptance: a field beside it may stand for a request that has failed.
   const nested = tagOf(result) === 'Object' && !HttpResponse.ofClient(result) ? nestedOutcomes(result, seen) : []
   const verdict = nested.length > 0 ? await judgeAll(nested, policy, seen) : 'unknown'
   if (typeof verdict !== 'string') return verdict
-  return response || ok === true || (error === null && 'data' in result) ? 'accepted' : 'unknown'
+  return response || ok === true || isWrapper ? 'accepted' : 'unknown'
+}
+
+/**
+ * True for GraphQL's errors, which come without `data` if the request as a whole has failed. A summary such as
+ * `{ imported: 9, errors: ['line 3'] }` is not that.
+ * @param {Record<string, unknown>} result
+ * @returns {result is { errors: unknown[] }}
+ */
+function hasErrors(result) {
+  const { errors } = result
+  if (!Array.isArray(errors) || errors.length === 0) return false
+  return 'data' in result || 'message' in Object(errors[0]) || Object.keys(result).length === 1
 }
 
 /**
@@ -113,7 +117,7 @@ async function judgeObject(result, policy, seen = new Set()) {
 async function judgeAll(results, policy, seen) {
   const ofObjects = await Promise.all(results.filter(isObject).map((one) => judge(() => one, policy, seen)))
   // A long list of numbers must not cost a promise each.
-  const verdicts = ofObjects.concat(results.filter((one) => !isObject(one)).map((one) => judgePrimitive(one, policy)))
+  const verdicts = ofObjects.concat(results.filter((one) => !isObject(one)).map(judgePrimitive))
   const failures = verdicts.filter((verdict) => typeof verdict !== 'string')
   if (failures.length > 0) return failures.reduce((worst, one) => (weight(one) > weight(worst) ? one : worst))
   return verdicts.length > 0 && !verdicts.includes('unknown') ? 'accepted' : 'unknown'
@@ -127,17 +131,22 @@ const weight = ({ error, waitMs = 0 }) => (isRejection(error) ? -1 : waitMs)
 
 /**
  * @param {HttpResponse} response
+ * @param {Record<string, unknown>} result the response, or the library's object around it
  * @param {Policy} policy
+ * @param {Set<unknown>} seen
  * @returns {Promise<Failure | null>}
  */
-async function failureOfResponse(response, { name, isFinal }) {
+async function failureOfResponse(response, result, policy, seen) {
   const { status } = response
-  if (status === 0)
-    return { error: new Error("The answer can't be read (status 0): a network error, a redirect, or mode 'no-cors'") }
+  let reason = reasonIn(result)
+  if (status === 0) {
+    const causes = "a network error, a redirect, or mode 'no-cors'"
+    return { error: new Error(`The answer can't be read (status 0), as after ${causes}${suffixOf(reason)}`) }
+  }
 
   const waitMs = waitIn(response)
   const failure = (/** @type {string} */ message, isRefusal = false) => ({
-    error: isRefusal ? new RejectError(message) : new Error(message),
+    error: isRefusal && waitMs === undefined ? new RejectError(message) : new Error(message),
     isAnswer: true,
     status,
     waitMs,
@@ -147,25 +156,53 @@ async function failureOfResponse(response, { name, isFinal }) {
   // After 301, 302 and 303 the request is a GET without its body, and a response does not tell which redirect it was.
   if (response.isRedirected)
     return failure(`The request was redirected, perhaps to a login, so the status ${status} is no acceptance`)
-  if (status === MULTI_STATUS) return failure(`${answered}. ${name} must read which parts it has accepted`)
-  if (status >= 200 && status < 300)
-    return (await isPage(response))
-      ? failure(`${answered} with a page of HTML, perhaps of a login or a captive portal, which is no acceptance`)
-      : null
-  return failure(answered, isFinal(status) && waitMs === undefined && !(await isPage(response)))
+  if (status === MULTI_STATUS) return failure(`${answered}. ${policy.name} must read which parts it has accepted`)
+  const isSuccess = status >= 200 && status < 300
+  if (!isSuccess && !policy.isFinal(status)) return failure(answered + suffixOf(reason))
+
+  let body
+  try {
+    body = await response.body()
+  } catch (error) {
+    return failure(`${answered}, but its body can't be read: ${messageOf(error)}`)
+  }
+  // supabase-js has no headers, and makes a page the message of its error.
+  if (isPage(response, body?.text ?? (reason || undefined)))
+    return failure(`${answered} with a page of HTML, perhaps of a login or a captive portal`)
+  reason = reasonIn(body?.json) || reason
+  if (!isSuccess) return failure(answered + suffixOf(reason), true)
+
+  const refusal = await failureInBody(body?.json, policy, seen)
+  if (!refusal) return null
+  const message = `${answered}, but its body is a refusal${suffixOf(refusal.error.message)}`
+  return { ...failure(message, isRejection(refusal.error)), status: refusal.status ?? status }
 }
 
-/** @param {HttpResponse} response */
-async function isPage(response) {
-  const isHtml = /^\s*(text\/html|application\/xhtml\+xml)/i.test(response.header('content-type'))
-  if (!isHtml || !PAGE_STATUSES.includes(response.status)) return false
-  if (response.header('refresh')) return true
-
-  const beginning = await response.beginning()
-  if (beginning === null) return !(Number(response.header('content-length') || NaN) <= SHORT_BYTES)
-  if (beginning.trim() === '') return beginning.length >= BEGINNING
-  return (JSON_START.test(beginning) ? PAGE_TAG : MARKUP).test(beginning)
+/**
+ * Judges a parsed body like a result. Its response has shown the acceptance, so only a failure counts.
+ * @param {unknown} json
+ * @param {Policy} policy
+ * @param {Set<unknown>} seen
+ */
+async function failureInBody(json, policy, seen) {
+  if (isObject(json) && seen.has(json)) return null
+  if (!isList(json)) seen.add(json)
+  const verdict = await judge(() => json, policy, seen)
+  return typeof verdict === 'string' ? null : verdict
 }
+
+/**
+ * The server's own words in a body or in a library's result, or ''.
+ * @param {unknown} value
+ */
+function reasonIn(value) {
+  const { detail, message, error, errors } = Object(value)
+  const reasons = [detail, message, error?.message, error?.detail, error, errors?.[0]?.message]
+  return reasons.find((one) => typeof one === 'string') ?? ''
+}
+
+/** @param {string} reason */
+const suffixOf = (reason) => reason && `: ${reason.slice(0, REASON_LENGTH_MAX)}`
 
 /**
  * Turns a thrown value into a failure. It is retried whatever its status, unless it is a RejectError.
@@ -181,7 +218,9 @@ function failureOfThrown(value) {
     const { name, message } = Object(value)
     if (isError(value) && typeof message === 'string') return { error: value, ...httpDetails }
 
-    const error = new Error(response && !message ? describeStatus(response) : messageOf(value), { cause: value })
+    const reason = message ? '' : reasonIn(value)
+    const text = response && !message ? describeStatus(response) + suffixOf(reason) : reason || messageOf(value)
+    const error = new Error(text, { cause: value })
     return { error: Object.assign(error, typeof name === 'string' && { name }), ...httpDetails }
   } catch {
     // A program may throw anything, even a value whose getters throw.

@@ -1,12 +1,16 @@
 // One shape for the HTTP responses of fetch, XMLHttpRequest, node:http, and the libraries on top of them. They are
 // recognized by their fields, because they may come from another realm or a polyfill.
+import { readBody } from './body.js'
 
-/** How much of a body is looked at, in characters. */
-export const BEGINNING = 1024
-/** The longest wait for that beginning, in ms. */
-const BEGINNING_WAIT_MS = 10_000
 /** The time in which the program may begin to read a body, in ms. After that it would only block a connection. */
 const BODY_KEPT_MS = 1000
+const NO_CONTENT = 204
+
+/**
+ * The JSON of the responses whose body has been read.
+ * @type {WeakMap<object, unknown>}
+ */
+const jsonOf = new WeakMap()
 
 /**
  * The fields that this file reads. Each library has some of them.
@@ -41,7 +45,9 @@ export class HttpResponse {
    * @param {unknown} value
    */
   static of(value) {
-    const found = [Object(value).response, value].map(Object).find(isResponse)
+    // The `response` of an XMLHttpRequest is its body.
+    const { response, getResponseHeader } = Object(value)
+    const found = [!getResponseHeader && response, value].map(Object).find(isResponse)
     return found ? new HttpResponse(found) : null
   }
 
@@ -81,29 +87,41 @@ export class HttpResponse {
     return Boolean(finalUrl) && typeof config?.url === 'string' && !isAddressOf(String(finalUrl), config)
   }
 
-  /**
-   * The beginning of the body; null if the program has read it. Rejects if it does not arrive.
-   * @returns {Promise<string | null>}
-   */
-  async beginning() {
-    const given = this.#response
-    // node-fetch has a getter that only warns.
-    const data = Object.hasOwn(given, 'data') ? given.data : undefined
-    const text = [data, given.text, given.body, given.response].find((one) => typeof one === 'string')
-    if (text !== undefined) return text.slice(0, BEGINNING)
-    // A library has parsed it as JSON, or there is none.
-    if (given.body === null || [data, given.body].some(isParsed)) return ''
-    if (given.bodyUsed) return null
-    const stream = this.#stream
-    if (typeof stream.getReader === 'function' && given.clone && !stream.locked) {
-      const reader = /** @type {ReadableStream<Uint8Array>} */ (given.clone().body).getReader()
-      // The cancel is deferred: if a clone is cancelled while Node's fetch aborts, fetch has an unhandled rejection.
-      return firstText(() => reader.read()).finally(() => setTimeout(() => reader.cancel().catch(() => {})))
-    }
+  /** Reads the body as far as is needed, and leaves it for the program. Rejects if it does not arrive. */
+  async body() {
+    const body = await readBody(this.#source(), this.header('content-type'))
+    jsonOf.set(this.#response, body?.json)
+    return body
+  }
 
-    if (stream.readableFlowing !== null) return null
-    const chunks = stream[Symbol.asyncIterator]()
-    return firstText(() => chunks.next()).finally(() => destroy(stream))
+  /** The JSON that `body` has found, also through another HttpResponse of the same response. */
+  get json() {
+    return jsonOf.get(this.#response)
+  }
+
+  /** The body in the form that the library has, or undefined if the program has taken it. */
+  #source() {
+    const given = this.#response
+    if (given.body === null || this.status === NO_CONTENT) return ''
+    if (given.getResponseHeader) return given.response ?? given.text
+    if (given.bodyUsed) return undefined
+    const stream = this.#stream
+    if (typeof stream.getReader === 'function') {
+      if (stream.locked) return undefined
+      if (given.clone) return given.clone().body
+      // axios's fetch adapter has a stream in `data`.
+      const [kept, copy] = stream.tee()
+      given[Object.hasOwn(given, 'data') ? 'data' : 'body'] = kept
+      return copy
+    }
+    if (stream.readableFlowing !== undefined) return stream.readableFlowing === null ? stream : undefined
+    return typeof given.text === 'string' ? given.text : this.#content
+  }
+
+  get #content() {
+    const given = this.#response
+    // node-fetch has a getter for `data` that only warns.
+    return Object.hasOwn(given, 'data') ? given.data : given.body
   }
 
   /** Frees the connection, unless the program reads the body soon. A browser opens only six to a server. */
@@ -122,7 +140,7 @@ export class HttpResponse {
    * @returns {ReadableStream & import('node:stream').Readable}
    */
   get #stream() {
-    return Object(this.#response.body ?? this.#response)
+    return Object(this.#content ?? this.#response)
   }
 }
 
@@ -137,16 +155,10 @@ const statusOf = ({ status, statusCode }) => (typeof status === 'number' ? statu
 function isResponse(given) {
   const status = statusOf(given)
   if (typeof status !== 'number') return false
-  if (given.headers || typeof given.statusText === 'string' || given.ok === false) return true
+  if (given.headers || given.ok === false) return true
+  if (typeof given.statusText === 'string' && (status >= 100 || given.statusText === '')) return true
   return (status >= 400 && status < 600) || (given.ok === true && status >= 200 && status < 300)
 }
-
-/** @param {unknown} body */
-const isParsed = (body) =>
-  typeof body === 'number' ||
-  body === true ||
-  Array.isArray(body) ||
-  (Object(body).constructor?.name === 'Object' && Boolean(body))
 
 /**
  * True if axios has asked for this address. A slash at the end counts: servers add one by a 301, which makes a GET.
@@ -168,26 +180,3 @@ function isAddressOf(address, config) {
 
 /** @param {import('node:stream').Readable} stream */
 const destroy = (stream) => void stream.on('error', () => {}).destroy()
-
-/** @param {() => Promise<{ done?: boolean, value?: Uint8Array | string }>} next */
-function firstText(next) {
-  return new Promise((resolve, reject) => {
-    const late = () => reject(new Error(`The body of the response has not arrived within ${BEGINNING_WAIT_MS} ms`))
-    const timer = setTimeout(late, BEGINNING_WAIT_MS)
-    readBeginning(next)
-      .then(resolve, reject)
-      .finally(() => clearTimeout(timer))
-  })
-}
-
-/** @param {Parameters<typeof firstText>[0]} next */
-async function readBeginning(next) {
-  const decoder = new TextDecoder()
-  let text = ''
-  while (text.length < BEGINNING) {
-    const { done, value = '' } = await next()
-    if (done) break
-    text += typeof value === 'string' ? value : decoder.decode(value.subarray(0, 4 * BEGINNING), { stream: true })
-  }
-  return text.slice(0, BEGINNING)
-}

@@ -12,12 +12,11 @@ const CAUSES_MAX = 3
 const TEMPORARY_STATUSES = [401, 407, 408, 421, 425, 429]
 
 /** @type {import('../delivery/answer.js').Policy} */
-const DEFAULT_POLICY = { name: 'The handler', isFinal: () => false, failsOnFalse: false }
+const DEFAULT_POLICY = { name: 'The handler', isFinal: () => false }
 /** @type {import('../delivery/answer.js').Policy} */
 const STRICT_POLICY = {
   ...DEFAULT_POLICY,
   isFinal: (status) => status >= 400 && status < 500 && !TEMPORARY_STATUSES.includes(status),
-  failsOnFalse: true,
 }
 
 /** @typedef {import('../delivery/answer.js').Failure} Failure */
@@ -40,6 +39,12 @@ export async function outcomeOf(run, isStrict) {
 
 /** @param {unknown} error */
 export const isFinal = (error) => Boolean(safely(() => isRejection(error)))
+
+/**
+ * axios has its own name for an abort.
+ * @param {unknown} error
+ */
+export const isAbort = (error) => ['AbortError', 'CanceledError'].includes(textOf(error, 'name'))
 
 /**
  * @param {Failure} failure

@@ -25,7 +25,6 @@ const LENGTHS_BYTES = 8
  * @property {boolean} [hasPieces]
  * @property {boolean} [isRepeat]
  * @property {boolean} [listens]
- * @property {boolean} [isQuiet]
  * @property {number} [status]
  * @property {number} [backoff]
  * @property {Pause} [pause]

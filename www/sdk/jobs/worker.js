@@ -1,12 +1,12 @@
 // Runs a handler for the jobs that the queue server delivers, and decides what a failure means.
 import { DAY_MS, tagOf } from '../base/index.js'
 import { Network, isOffline } from '../delivery/index.js'
-import { LostFileError, within } from '../platform/index.js'
+import { LostFileError } from '../platform/index.js'
 import { Attempt } from './attempt.js'
 import { Connection } from './connection.js'
 import { decode } from './data.js'
 import { FailureLog } from './failure-log.js'
-import { attemptsIn, failureNote, isFinal, outcomeOf } from './failure.js'
+import { attemptsIn, failureNote, isAbort, isFinal, outcomeOf } from './failure.js'
 import { Files } from './files.js'
 import { fieldsOf } from './frames.js'
 import { OfflineWaits } from './offline.js'
@@ -18,11 +18,6 @@ import { encodeResult } from './result.js'
 const PAUSE_MS = 1000
 /** How long a handler still counts towards the concurrency after an abort, in ms. The handler may never end. */
 const OVERRUN_MS = 10_000
-/**
- * If the body of a response takes longer than this many ms, its job is marked as done first, and the `done` event
- * follows.
- */
-const QUICK_BODY_MS = 10
 
 /** @typedef {import('./frames.js').Delivery} Delivery */
 /** @typedef {import('./failure.js').Outcome} Outcome */
@@ -43,12 +38,6 @@ export class JobWorker {
   #mayTake = false
   /** @type {Set<Attempt>} */
   #running = new Set()
-
-  /**
-   * The `done` events that wait for a body.
-   * @type {Set<Promise<unknown>>}
-   */
-  #announcing = new Set()
 
   /** @type {(() => void) | undefined} */
   #onIdle
@@ -127,7 +116,6 @@ export class JobWorker {
     this.#closing ??= new Promise((resolve) =>
       this.#running.size > 0 ? (this.#onIdle = () => resolve(null)) : resolve(null),
     )
-      .then(() => Promise.all(this.#announcing))
       // The reply to this empty release arrives after the jobs that were on their way, so these are released too.
       .then(() => (this.#connection.isOpen ? this.#tryCall({ op: 'release' }) : null))
       .then(() => this.#files?.collected)
@@ -152,6 +140,14 @@ export class JobWorker {
 
   get #isPaused() {
     return Boolean(this.#closing) || this.#isLeavingOrOffline
+  }
+
+  /**
+   * True if the program has aborted a handler's request because it closes this worker.
+   * @param {Error} error
+   */
+  #isStoppedBy(error) {
+    return Boolean(this.#closing) && (isAbort(error) || error === this.#options.signal?.reason)
   }
 
   #setLimit() {
@@ -337,7 +333,7 @@ export class JobWorker {
 
     if ('error' in outcome) await this.#fail(attempt, attemptNumber, outcome, options)
     else if (attempt.hasSeenAbort) await this.#release(attempt, 0)
-    else await this.#finish(delivery, attempt, outcome.result)
+    else this.#finish(delivery, attempt, outcome.result)
     await handling
   }
 
@@ -360,26 +356,12 @@ export class JobWorker {
    * @param {Attempt} attempt
    * @param {unknown} result
    */
-  async #finish({ id, added, files }, attempt, result) {
-    const { note, status, reading, ...rest } = encodeResult(result)
-    const body = reading ? await within(QUICK_BODY_MS, reading, Error).catch(() => null) : rest.body
-    const done = { op: 'done', id, added, tag: attempt.tag, note, status, isQuiet: body === null }
+  #finish({ id, added, files }, attempt, result) {
+    const { note, status, body } = encodeResult(result)
+    const done = { op: 'done', id, added, tag: attempt.tag, note, status }
     // Without a tag, the server goes by the id, and a restored job with that id has not run yet.
-    const doneReply = this.#tryCall(
-      done,
-      body ?? undefined,
-      () => done.tag === 0 && this.#link.resets?.() !== attempt.resets,
-    )
+    this.#tryCall(done, body, () => done.tag === 0 && this.#link.resets?.() !== attempt.resets)
     if (files) this.#files?.collect(id)
-
-    if (!done.isQuiet) return
-    const announcing = Promise.all([doneReply, reading]).then(async ([reply, lateBody]) => {
-      // The announcement is not sent again after a reconnection, or the event could come twice.
-      let tries = 0
-      if (reply?.ok) await this.#tryCall({ op: 'announce', id, status }, lateBody, () => tries++ > 0)
-      this.#announcing.delete(announcing)
-    })
-    this.#announcing.add(announcing)
   }
 
   /**
@@ -405,7 +387,7 @@ export class JobWorker {
     if (hasPaused) {
       delay = 0
       note = { ...note, attempts: attempts - 1, hasPaused }
-    } else if (mayRetry && this.#isLeavingOrOffline) return this.#release(attempt, 0)
+    } else if (mayRetry && (this.#isLeavingOrOffline || this.#isStoppedBy(error))) return this.#release(attempt, 0)
     else if (mayRetry && attempt.wasOffline()) {
       // Even a response is no proof of a network, because a service worker may have made it.
       delay = Math.max(isOffline() ? this.#offlineWaits.delayFor(attempt.bytes) : 0, waitMs)

@@ -20,7 +20,7 @@ const SLOW_FAILURE_MS = 1000
 const RECORD_REFUSALS = [400, 409, 413, 422]
 
 /** @type {import('../delivery/answer.js').Policy} */
-const POLICY = { name: 'send', isFinal: (status) => RECORD_REFUSALS.includes(status), failsOnFalse: true }
+const POLICY = { name: 'send', isFinal: (status) => RECORD_REFUSALS.includes(status) }
 
 /**
  * @typedef {import('../index.js').KafkaMessage} KafkaMessage

@@ -1,0 +1,211 @@
+// What the bodies of a real server mean to jobs and the outbox, through each kind of HTTP client.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { request as post } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { test } from 'node:test'
+import { request as undici } from 'undici'
+import { RejectError } from '../../../www/sdk/base/errors.js'
+import { judge } from '../../../www/sdk/delivery/answer.js'
+import { until } from '../../support/node.mjs'
+import { PAGE, serve } from '../../support/outbox.mjs'
+
+const POLICY = { name: 'send', isFinal: (status) => [400, 409, 422].includes(status) }
+const JSON_TYPE = 'application/json'
+const ERRORS = [{ message: 'Not authenticated' }]
+const REFUSAL = JSON.stringify({ errors: ERRORS })
+
+async function outcome(send) {
+  const verdict = await judge(send, POLICY)
+  if (typeof verdict === 'string') return verdict
+  return verdict.error instanceof RejectError ? 'dead' : 'again'
+}
+
+const reasonOf = async (send) => (await judge(send, POLICY)).error.message
+
+const parse = (body) => {
+  try {
+    return JSON.parse(body)
+  } catch {
+    return body
+  }
+}
+
+/** Imitates a library that has read the whole body. */
+const buffered = (shape) => async (url) => {
+  const response = await fetch(url)
+  const { status, headers } = response
+  return shape({ status, headers }, await response.text())
+}
+const xhr = (convert) =>
+  buffered(({ status, headers }, body) => ({
+    status,
+    statusText: '',
+    response: convert(body),
+    getResponseHeader: (name) => headers.get(name),
+  }))
+
+const STREAMING = {
+  fetch,
+  undici,
+  'axios with a stream': (url) => fetch(url).then(({ status, headers, body }) => ({ status, headers, data: body })),
+  'node:http': async (url) => (await once(post(url).end(), 'response'))[0],
+}
+const CLIENTS = {
+  ...STREAMING,
+  list: (url) => Promise.all([new Response(), fetch(url)]),
+  nested: async (url) => ({ ok: true, upload: await fetch(url) }),
+  axios: buffered((response, body) => ({ ...response, data: parse(body) })),
+  got: buffered(({ status, headers }, body) => ({ statusCode: status, headers, body: Buffer.from(body) })),
+  xhr: xhr((body) => body),
+  'xhr with json': xhr(parse),
+  'xhr with a blob': xhr((body) => new Blob([body])),
+}
+
+/** Starts a server, and returns its address. */
+async function addressOf(t, answer) {
+  const send = await serve(t, (_, response, path) => (path === '/' ? response.end() : answer(response, path.slice(1))))
+  return (await send('/')([], {})).url
+}
+
+/** Each case is an outcome, a body, its type and a status. */
+async function check(t, cases, clients = CLIENTS) {
+  const address = await addressOf(t, (response, at) => {
+    const [, body, type = JSON_TYPE, status = 200] = cases[at]
+    response.writeHead(status, type ? { 'content-type': type } : {})
+    response.end(typeof body === 'string' ? body : JSON.stringify(body))
+  })
+  for (const [name, client] of Object.entries(clients))
+    for (const [at, [expected]] of cases.entries())
+      assert.equal(await outcome(() => client(address + at)), expected, `${name}, case ${at}`)
+}
+
+test('a refusal in the JSON of a 2xx is no acceptance, whatever its type and client', (t) => {
+  const bodies = [
+    { errors: ERRORS },
+    { errors: ERRORS, extensions: {} },
+    { errors: ['Not authenticated'] },
+    { data: { save: null }, errors: ERRORS },
+    [{ data: {} }, { errors: ERRORS }],
+    { ok: false },
+    { error: 'token_expired' },
+    { jsonrpc: '2.0', id: 1, error: { code: -32000, message: 'No session' } },
+    { status: 'fulfilled', error: 'token_expired' },
+    { status: 401, title: 'Unauthorized' },
+    { status: 200, ok: true, errors: ERRORS },
+    false,
+  ]
+  const types = ['', 'text/plain', 'text/html', 'application/octet-stream', `${JSON_TYPE}; charset=utf-8`]
+  types.push('application/problem+json', 'application/graphql-response+json')
+  return check(t, [
+    ...bodies.map((body) => ['again', body]),
+    ...types.map((type) => ['again', REFUSAL, type, 201]),
+    ['again', `\ufeff${REFUSAL}`],
+    ['again', `${' '.repeat(5000)}${REFUSAL}\n`],
+    ['again', REFUSAL.padEnd(1 << 20)],
+    ['again', REFUSAL.slice(0, 20)],
+    ['dead', { status: 422, title: 'No such product' }],
+  ])
+})
+
+test('an ordinary body stays an acceptance', (t) => {
+  const rows = ['pending', 'rejected', 'fulfilled', 0, 1, 200].map((status) => ({ id: 7, status }))
+  const bodies = [
+    ...rows,
+    rows,
+    { id: 7, status: 2, statusText: 'Shipped' },
+    ...[{ data: {}, errors: [] }, { errors: null }, { error: null }, { error: false }, { error: 0 }, { error: '' }],
+    ...[{ data: { error: 'a column' } }, { note: '<html> is a tag' }, {}, [], true, 0, '', 'null', 'OK', 'fine'],
+  ]
+  return check(t, [
+    ...bodies.map((body) => ['accepted', body]),
+    ['accepted', '{"id":1}\n{"id":2}\n', 'application/x-ndjson'],
+    ['accepted', '<?xml version="1.0"?><saved/>', 'application/xml'],
+    ['accepted', 'Created', 'text/html', 201],
+    ['accepted', '', 'text/html', 204],
+    ['accepted', { rows: 'x'.repeat(2 << 20) }],
+  ])
+})
+
+test('an HTML page is neither an acceptance nor a refusal, whatever its status and type', (t) =>
+  check(t, [
+    ...[200, 201, 206, 400, 409, 422, 500].flatMap((status) =>
+      ['text/html', 'application/xhtml+xml', 'text/plain', ''].map((type) => ['again', PAGE, type, status]),
+    ),
+    ['dead', 'No such product', 'text/html', 422],
+  ]))
+
+test('the program can still read a body that was judged', async (t) => {
+  const bodies = [REFUSAL, '{"id":7}', 'OK', JSON.stringify('é'.repeat(1 << 20))]
+  const address = await addressOf(t, (response, at) => response.end(bodies[at]))
+  for (const [name, client] of Object.entries(STREAMING))
+    for (const [at, body] of bodies.entries()) {
+      const response = await client(address + at)
+      assert.equal(await outcome(() => response), at === 0 ? 'again' : 'accepted')
+      assert.ok((await text(response.data ?? response.body ?? response)) === body, `${name}, body ${at}`)
+    }
+})
+
+test('a body that the program reads is left to it', async (t) => {
+  const address = await addressOf(t, (response) => response.end('{"id":7}'))
+  for (const client of Object.values(STREAMING)) {
+    const response = await client(`${address}row`)
+    const reading = text(response.data ?? response.body ?? response)
+    assert.deepEqual([await outcome(() => response), await reading], ['accepted', '{"id":7}'])
+  }
+})
+
+test('a body is awaited while it may be JSON, and is no acceptance if it is cut off or late', async (t) => {
+  let answer
+  const address = await addressOf(t, (response, type) => {
+    answer = response.writeHead(200, { 'content-type': type })
+    answer.flushHeaders()
+  })
+  for (const [name, client] of Object.entries(STREAMING)) {
+    const judged = async (first, then, type = 'text/plain') => {
+      const response = await client(address + type)
+      const judging = outcome(() => response)
+      await new Promise((resolve) => answer.write(first, resolve))
+      then?.()
+      return judging
+    }
+    assert.equal(await judged(REFUSAL.slice(0, 5), () => answer.end(REFUSAL.slice(5))), 'again', name)
+    assert.equal(await judged('{"id"', () => answer.end(':7}')), 'accepted', name)
+    assert.equal(await judged('{"id"', () => answer.destroy()), 'again', name)
+    assert.equal(await judged('more follows'), 'accepted', name)
+    assert.equal(await judged('[' + '1,'.repeat(1 << 19)), 'accepted', name)
+    assert.equal(await judged('', undefined, 'text/event-stream'), 'accepted', name)
+  }
+
+  const response = await STREAMING['node:http'](address + JSON_TYPE)
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const late = reasonOf(() => response)
+  await new Promise(setImmediate)
+  t.mock.timers.tick(30_000)
+  t.mock.timers.reset()
+  assert.match(await late, /200 OK.* not arrived within 30000 ms/)
+  await until('the connection is closed', () => answer.destroyed)
+})
+
+test("the body inside a library's result counts, and the server's reason is kept", async () => {
+  const error = { code: '23503', message: 'violates a foreign key' }
+  const supabase = (status, error) => ({ data: null, error, status, statusText: '' })
+  for (const result of [
+    ...[0, 401, 409].map((status) => supabase(status, error)),
+    { error, response: new Response(null, { status: 422 }) },
+    { data: { errors: [error] }, response: new Response() },
+    { data: { error }, error: null },
+    ...[{ error }, error, { detail: error.message }].map((body) => Response.json(body, { status: 422 })),
+    ...[{ ok: false }, { error: true }, { status: 401 }].map((body) => Response.json({ ...body, ...error })),
+  ])
+    assert.match(await reasonOf(() => result), /violates a foreign key/)
+
+  assert.equal(await outcome(() => supabase(409, error)), 'dead')
+  assert.equal(await outcome(() => supabase(422, { message: PAGE })), 'again')
+  assert.ok((await reasonOf(() => supabase(409, { message: 'x'.repeat(1e6) }))).length < 1100)
+  const xhr = { status: 500, statusText: '', response: { status: 200, ok: true }, getResponseHeader: () => null }
+  assert.equal(await outcome(() => xhr), 'again')
+  const cycle = { error: null }
+  cycle.data = cycle
+  assert.equal(await outcome(() => cycle), 'accepted')
+})

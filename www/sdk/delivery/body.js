@@ -1,0 +1,161 @@
+// Reads as much of a response's body as shows whether it is JSON or an HTML page. Servers often declare a wrong type
+// or none, so the bytes decide.
+import { tagOf } from '../base/index.js'
+import { BEGINNING, HTML_TYPE } from './page.js'
+
+/** @import { Readable } from 'node:stream' */
+
+/** A stream is read up to this many bytes. A longer body is data, and no refusal. */
+const BYTES_MAX = 1 << 20
+/** The longest wait for a body, in ms. */
+const WAIT_MS = 30_000
+const JSON_TYPE = /^[^;]*[/+]json\s*(;|$)/i
+/** Text that more bytes could make JSON. */
+const MAY_BE_JSON = /^\s*([{["]|([-\d.]*|[tfn][a-z]{0,4})\s*$)/
+
+/**
+ * @typedef {Object} Body
+ * @property {string} text its beginning, or '' if it is JSON
+ * @property {unknown} [json]
+ */
+
+/**
+ * Resolves with the first `size` bytes or more, and with fewer only if the stream has ended. It resolves with
+ * undefined if the program reads the stream.
+ * @typedef {(size: number) => Promise<Uint8Array | string | undefined>} Peek
+ */
+
+/**
+ * Resolves with undefined if the body can't be seen. Rejects if it is late or cut off, because it may be a refusal.
+ * @param {unknown} source text, bytes, a parsed value, a Node stream, or a web stream that may be used up
+ * @param {string} type the Content-Type
+ * @returns {Promise<Body | undefined>}
+ */
+export async function readBody(source, type) {
+  if (typeof source === 'string') return parsed(source, type)
+  if (ArrayBuffer.isView(source) || tagOf(source) === 'ArrayBuffer')
+    return parsed(new TextDecoder().decode(/** @type {ArrayBuffer} */ (source)), type)
+
+  /** @type {ReadableStream<Uint8Array> & Readable} */
+  const stream = Object(tagOf(source) === 'Blob' ? /** @type {Blob} */ (source).stream() : source)
+  if (stream.readableFlowing === null)
+    return readStream((size) => peekNode(stream, size), type).catch((error) => {
+      stream.destroy()
+      throw error
+    })
+  if (typeof stream.getReader !== 'function') return isParsed(source) ? { text: '', json: source } : undefined
+
+  const reader = stream.getReader()
+  // The cancel is deferred: if a clone is cancelled while Node's fetch aborts, fetch has an unhandled rejection.
+  return readStream(peekerOf(reader), type).finally(() => setTimeout(() => reader.cancel().catch(() => {})))
+}
+
+/** @param {unknown} value */
+const isParsed = (value) => ['Object', 'Array', 'Number', 'Boolean'].includes(tagOf(value))
+
+/**
+ * @param {string} text a whole body
+ * @param {string} type
+ * @returns {Body}
+ */
+function parsed(text, type) {
+  try {
+    // `trim` also removes a byte order mark.
+    return { text: '', json: JSON.parse(text.trim()) }
+  } catch (error) {
+    // Without a Content-Length, a body that was cut off ends like a whole one.
+    if (JSON_TYPE.test(type) && /^\s*[{[]/.test(text)) throw error
+    return { text }
+  }
+}
+
+/**
+ * @param {Peek} peek
+ * @param {string} type
+ * @returns {Promise<Body | undefined>}
+ */
+function readStream(peek, type) {
+  // Server-sent events may be silent for ever.
+  if (/^\s*text\/event-stream/i.test(type)) return Promise.resolve({ text: '' })
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`It has not arrived within ${WAIT_MS} ms`)), WAIT_MS)
+    readEnough(peek, type)
+      .then(resolve, reject)
+      .finally(() => clearTimeout(timer))
+  })
+}
+
+/**
+ * @param {Peek} peek
+ * @param {string} type
+ */
+async function readEnough(peek, type) {
+  for (let size = 1; ;) {
+    const bytes = await peek(size)
+    if (bytes === undefined) return undefined
+    const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes, { stream: true })
+    if (bytes.length < size) return parsed(text, type)
+
+    const mayBePage = text.length < BEGINNING && (HTML_TYPE.test(type) || /^\s*</.test(text))
+    if (bytes.length > BYTES_MAX || !(mayBePage || MAY_BE_JSON.test(text))) return { text }
+    size = Math.min(2 * bytes.length, BYTES_MAX + 1)
+  }
+}
+
+/**
+ * @param {ReadableStreamDefaultReader<Uint8Array>} reader
+ * @returns {Peek}
+ */
+function peekerOf(reader) {
+  /** @type {Uint8Array[]} */
+  const chunks = []
+  let length = 0
+  return async (size) => {
+    while (length < size) {
+      const { done, value } = await reader.read()
+      if (done) break
+      chunks.push(value)
+      length += value.length
+    }
+
+    const bytes = new Uint8Array(length)
+    let at = 0
+    for (const chunk of chunks) {
+      bytes.set(chunk, at)
+      at += chunk.length
+    }
+    return bytes
+  }
+}
+
+/**
+ * A Node stream can't be cloned, so its bytes are put back at once.
+ * @param {Readable} stream
+ * @param {number} size
+ * @returns {ReturnType<Peek>}
+ */
+function peekNode(stream, size) {
+  if (stream.readableEnded || stream.readableFlowing || stream.listenerCount('readable') > 0)
+    return Promise.resolve(undefined)
+
+  return new Promise((resolve, reject) => {
+    const settle = (/** @type {() => void} */ how) => {
+      stream.off('readable', look).off('end', ended).off('error', broke).off('close', broke)
+      how()
+    }
+    const ended = () => settle(() => resolve(''))
+    const broke = () => settle(() => reject(new Error('The connection was closed')))
+    function look() {
+      if (stream.listenerCount('data') > 0 || stream.listenerCount('readable') > 1)
+        return settle(() => resolve(undefined))
+      const bytes = stream.read(size)
+      if (bytes === null) return
+      stream.unshift(bytes)
+      settle(() => resolve(bytes))
+    }
+
+    if (stream.destroyed) return broke()
+    stream.on('readable', look).on('end', ended).on('error', broke).on('close', broke)
+    look()
+  })
+}
