@@ -4,6 +4,16 @@ import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
+import {
+  LIMIT,
+  adding,
+  album,
+  closes,
+  freeze,
+  hasAll,
+  testFrozenTabsOf,
+  testUpdateFrom,
+} from '../package/tabs/updates.mjs'
 import { Peer } from '../support/amqp1/peer.mjs'
 import { showMessage } from '../support/amqp1/values.mjs'
 import { contentsOf, scratch } from '../support/folders.mjs'
@@ -52,9 +62,8 @@ for (const commit of OLDER)
     await inTab(old, 'shop', 'open')
 
     const today = await tabOf(fromRoot('dist'))
-    await assert.rejects(inTab(today, 'shop', 'open'), /reload the other tab/)
-    await old.close()
     assert.equal(await inTab(today, 'shop', 'open'), 'owner')
+    await old.close()
 
     const cached = await tabOf(released)
     await assert.rejects(inTab(cached, 'shop', 'open'), /reload this tab/)
@@ -69,87 +78,42 @@ for (const commit of OLDER)
   })
 
 const LAST = RELEASES[RELEASES.length - 1]
-const REFUSED = /open in another tab, and that tab has another version of tabmq.*: reload .* \(takeOver: true\)/
 const BLOCKED = /^(?![^]*salvage)[^]*an earlier version of tabmq .* Switch to that tab or close it, and try again/
 
-const album = (page, name, ...args) => inTab(page, 'uploads', name, ...args)
-const closes = (page) => until('the tab has closed the cluster', async () => (await album(page, 'role')) === 'closed')
-
-/** Stops the thread of a page, and returns a function that lets it go on. */
-async function freeze(page) {
-  const devtools = await page.context().newCDPSession(page)
-  await devtools.send('Debugger.enable')
-  const pausing = new Promise((resolve) => devtools.once('Debugger.paused', resolve))
-  await page.evaluate('void setTimeout(() => { debugger })')
-  await pausing
-  return () => devtools.send('Debugger.resume')
+/** Opens tabs of a release and of this build. */
+const updateFrom = (commit) => async (t) => {
+  const released = buildOf(commit)
+  const tabOf = await tabsOf(t, 'uploads')
+  return { older: () => tabOf(released), newer: () => tabOf(fromRoot('dist')) }
 }
 
-test("the last release can't take this build's cluster over, and no record or job is lost", async (t) => {
-  const tabOf = await tabsOf(t, 'uploads')
-  const today = await tabOf(fromRoot('dist'))
-  await album(today, 'open')
-  await album(today, 'add', 1)
+// 0.8.0 gives the reason only in its event.
+const SAID_BY_0_8 = {
+  closedFor: { code: 'closedHere', change: 'otherVersion' },
+  unsharedCode: 'closedHere',
+  refusal: /reload this tab/,
+}
+const SAID_BY_0_9 = { ...SAID_BY_0_8, closedFor: { code: 'inUse', change: 'otherVersion' } }
+testUpdateFrom('0.8.0', updateFrom('778bca7c'), SAID_BY_0_8)
+testUpdateFrom('0.9.0', updateFrom('9ff9baa2'), SAID_BY_0_9)
+testFrozenTabsOf('0.9.0', updateFrom('9ff9baa2'), SAID_BY_0_9)
 
-  const cached = await tabOf(buildOf(LAST))
-  await assert.rejects(album(cached, 'open'), /(another|newer) version of tabmq/)
-  await assert.rejects(album(cached, 'open', { takeOver: true }), /newer version of tabmq/)
-  await today.close()
+test('frozen tabs of 0.8.0 block the upgrade of the data with a clear error, until they wake up', LIMIT, async (t) => {
+  const { older, newer } = await updateFrom('778bca7c')(t)
+  const earlier = [await adding(await older(), 1), await adding(await older(), 2)]
+  const resumes = await Promise.all(earlier.map(freeze))
 
-  const next = await tabOf(fromRoot('dist'))
-  await album(next, 'open')
-  await album(next, 'work')
-  await until('no job is left', async () => Object.values(await album(next, 'counts')).every((count) => count === 0))
-  assert.deepEqual([await album(next, 'uploads'), await album(next, 'captions')], [[1], [1]])
+  const tab = await newer()
+  const versions = () => tab.evaluate(() => indexedDB.databases())
+  const before = await versions()
+  await assert.rejects(album(tab, 'open'), BLOCKED)
+  assert.deepEqual(await versions(), before)
+
+  for (const resume of resumes) await resume()
+  await adding(tab, 3)
+  for (const page of earlier) await closes(page)
+  await hasAll(tab, [1, 2, 3])
 })
-
-for (const [title, isFrozen] of [
-  ['this build takes over from the last release', false],
-  ['this build takes over from frozen tabs of the last release', true],
-])
-  test(`after a refusal, ${title}, and no record or job is lost`, { timeout: 180_000 }, async (t) => {
-    const before = buildOf(LAST)
-    const after = fromRoot('dist')
-    const tabOf = await tabsOf(t, 'uploads')
-    const earlier = []
-    for (const number of [1, 2]) {
-      const page = await tabOf(before)
-      await album(page, 'open')
-      await album(page, 'add', number)
-      earlier.push(page)
-    }
-    await album(earlier[1], 'beginUpload')
-
-    const tab = await tabOf(after)
-    await assert.rejects(album(tab, 'open'), REFUSED)
-    await album(earlier[1], 'add', 3)
-
-    if (isFrozen) {
-      // The browser can't upgrade a database that a frozen tab has open, so this build has to wait for that tab.
-      const resumes = await Promise.all(earlier.map(freeze))
-      const versions = () => tab.evaluate(() => indexedDB.databases())
-      const before = await versions()
-      await assert.rejects(album(tab, 'open', { takeOver: true }), BLOCKED)
-      assert.deepEqual(await versions(), before)
-      for (const resume of resumes) await resume()
-    }
-    await album(tab, 'open', { takeOver: true })
-    await album(tab, 'add', 4)
-    for (const page of earlier) {
-      await closes(page)
-      await assert.rejects(album(page, 'add', 5), /closed/)
-    }
-
-    // The tabs that were replaced are still open, and must not inherit the cluster.
-    const next = await tabOf(after)
-    await album(next, 'open')
-    await tab.close()
-    await album(next, 'work')
-    await until('no job is left', async () => Object.values(await album(next, 'counts')).every((count) => count === 0))
-    assert.deepEqual(await album(next, 'uploads'), [1, 2, 3, 4])
-    assert.deepEqual(await album(next, 'captions'), [1, 2, 3, 4])
-    assert.equal(await album(next, 'role'), 'owner')
-  })
 
 test('this build and the last release refuse to join a cluster of the other in Node', async (t) => {
   const [today, released] = await Promise.all(
@@ -245,13 +209,14 @@ test('the demo runs in the tab that takes the playground over', async (t) => {
   const site = await startRelease(t, buildOf(RELEASES.at(-1)))
   const browser = await openChromium(t)
   const runsDemo = (page) => page.waitForFunction(() => globalThis.tabmq?.demo.state === 'running')
-  await runsDemo(await browser.open(`${site.url}/?lang=en#/play`))
+  const old = await browser.open(`${site.url}/?lang=en#/play`)
+  await runsDemo(old)
 
   site.deploy(fromRoot('dist'))
   const page = await browser.open(`${site.url}/?lang=en#/play`)
-  await page.click('.failure .primary')
   await runsDemo(page)
-  // The old tab waits for the lock, and gets it during a reload.
+  await old.waitForFunction(() => globalThis.tabmq.cluster.closed.aborted)
+  await picture(old, 'replaced.png')
   await page.reload()
   await runsDemo(page)
   await says(page, 'tabmq-play', /[1-9]\d* sent/)

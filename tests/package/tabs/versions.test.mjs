@@ -1,62 +1,155 @@
-// This build beside a copy that has another version. tests/releases/builds.test.mjs tries the last release itself.
+// This build beside copies that have other versions. tests/releases/builds.test.mjs tries the releases themselves.
 import assert from 'node:assert/strict'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { PACKAGE_VERSION } from '../../../www/sdk/base/versions.js'
+import { PACKAGE_VERSION, isNewer } from '../../../www/sdk/base/versions.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { scratch } from '../../support/folders.mjs'
 import { samplesOf } from '../../support/markdown.mjs'
+import { picture, says } from '../../support/page.mjs'
+import { LIMIT, adding, album, closes, freeze, hasAll, testFrozenTabsOf, testUpdateFrom } from './updates.mjs'
 
+// As texts, these are in the opposite order.
 const NEXT = '99.0.0'
-const LIMIT = { timeout: 120_000 }
+const LATEST = '100.0.0-rc.1'
+const UPDATED = { code: 'siteUpdated', change: 'siteUpdated' }
 
-/** Serves this build at /sdk/ and the copy at /next/. Returns a function that opens a tab. */
-async function tabsOf(t) {
+/** A folder with the package's scripts in sdk/, which have this version. */
+function copyAs(t, version) {
   const folder = scratch(t)
-  for (const name of ['index.js', 'worker.js', 'jobs.js', 'amqp.js']) {
+  mkdirSync(join(folder, 'sdk'))
+  for (const name of readdirSync(fromRoot('dist/sdk')).filter((name) => /^(?!.*(node|inline)).*\.js$/.test(name))) {
     const text = readFileSync(fromRoot(`dist/sdk/${name}`), 'utf8')
-    writeFileSync(join(folder, name), text.replaceAll(`"${PACKAGE_VERSION}"`, `"${NEXT}"`))
+    writeFileSync(join(folder, 'sdk', name), text.replaceAll(`"${PACKAGE_VERSION}"`, `"${version}"`))
   }
-  const sample = samplesOf('docs/browser/tabs.md').find((code) => code.includes('takeOver: true'))
-  writeFileSync(join(folder, 'sample.js'), `${sample.replace("'tabmq'", "'./index.js'")}export { cluster }`)
-
-  const site = await startSite(t, { '/next/': [folder, fromRoot('dist/sdk')] })
-  const browser = await openChromium(t)
-  return () => browser.open(`${site.url}/pages/blank.html`)
+  return folder
 }
 
-test("tabs of two versions refuse each other, and the manual's sample takes over", LIMIT, async (t) => {
-  const openTab = await tabsOf(t)
-  const old = await openTab()
-  const next = await openTab()
-  await old.evaluate(async () => {
-    const { createCluster } = await import(String('/sdk/index.js'))
-    const cluster = await createCluster({ name: 'shop', topics: ['orders'] })
-    await cluster
-      .kafka()
-      .producer()
-      .send({ topic: 'orders', messages: [{ value: 'two apples' }] })
-    Object.assign(globalThis, { cluster })
+/** Each function deploys a version, and opens a tab of it. */
+async function tabsOf(t) {
+  const deployed = [fromRoot('dist'), fromRoot('dist')]
+  const next = copyAs(t, NEXT)
+  const site = await startSite(t, {
+    '/': deployed,
+    '/next/': [join(next, 'sdk'), fromRoot('dist/sdk')],
+    '/releases/': fromRoot('tests/releases/pages'),
   })
+  const browser = await openChromium(t)
+  async function tabOf(folder) {
+    deployed[0] = folder
+    const page = await browser.open(`${site.url}/pages/blank.html`)
+    await page.evaluate(async () => void (await import(String('/releases/uploads.js'))))
+    return page
+  }
+  return {
+    site,
+    browser,
+    next,
+    older: () => tabOf(fromRoot('dist')),
+    newer: () => tabOf(next),
+    latest: () => tabOf(copyAs(t, LATEST)),
+  }
+}
 
-  const joining = next.evaluate(async () => (await import(String('/next/index.js'))).createCluster({ name: 'shop' }))
-  await assert.rejects(joining, RegExp(`\\(${PACKAGE_VERSION}, not ${NEXT}\\): reload .*takeOver: true`))
+test('versions are ordered as in Semantic Versioning', () => {
+  const releases = [
+    '0.9.0',
+    '0.9.2',
+    '0.9.10',
+    '0.10.0-beta',
+    '0.10.0-beta.2',
+    '0.10.0-beta.11',
+    '0.10.0-rc.1',
+    '0.10.0',
+    '1.0.0',
+  ]
+  // 0.8.0 sends '1.9', and earlier releases may send none.
+  for (const ordered of [
+    ['1.9', ...releases],
+    [null, ...releases],
+  ])
+    for (const [i, a] of ordered.entries())
+      for (const [j, b] of ordered.entries()) assert.equal(isNewer(a, b), i > j, `${a} and ${b}`)
+})
 
-  const record = await next.evaluate(async () => {
-    const { cluster } = await import(String('/next/sample.js'))
-    for await (const { message } of cluster.kafka().consumer({ topic: 'orders', from: 'earliest' }))
-      return message.value.text()
+testUpdateFrom('this version', tabsOf, { closedFor: UPDATED, unsharedCode: 'siteUpdated', refusal: /site was updated/ })
+testFrozenTabsOf('this version', tabsOf, { closedFor: UPDATED })
+
+test('of three versions that open at once, the latest has the cluster, even while it is frozen', LIMIT, async (t) => {
+  const { older, newer, latest } = await tabsOf(t)
+  const old = await adding(await older(), 1)
+  const middle = await newer()
+  const last = await latest()
+  const [opened] = await Promise.allSettled([album(middle, 'open'), album(last, 'open')])
+  if (opened.status === 'rejected') assert.match(opened.reason.message, /site was updated|closed/)
+  else assert.deepEqual(await closes(middle), UPDATED)
+  assert.deepEqual(await closes(old), UPDATED)
+
+  const resume = await freeze(last)
+  for (const options of [{}, { takeOver: true }, { tabs: 'exclusive', wait: true }])
+    await assert.rejects(album(middle, 'open', options), /tabmq 100\.0\.0-rc\.1 .* this tab has 99\.0\.0\. Reload/)
+  await resume()
+  await hasAll(last, [1])
+
+  // A rollback works once the newer tab is closed.
+  await last.close()
+  await adding(old, 2)
+})
+
+test('a new tab lets an older one finish deleting the cluster', LIMIT, async (t) => {
+  const { older, newer } = await tabsOf(t)
+  const old = await adding(await older(), 1)
+  const tab = await newer()
+  // This connection holds the deletion up until the new tab has asked for the cluster twice.
+  await tab.evaluate(async () => {
+    const request = indexedDB.open('tabmq/album/1')
+    await new Promise((resolve) => (request.onsuccess = resolve))
+    let asked = 0
+    new BroadcastChannel('tabmq/album').onmessage = ({ data }) => {
+      if (data.type === 'destroying') Object.assign(globalThis, { isDeleting: true })
+      if (data.type === 'handOver' && ++asked === 2) request.result.close()
+    }
   })
-  assert.equal(record, 'two apples')
+  const destroying = album(old, 'destroy')
+  await tab.waitForFunction(() => globalThis.isDeleting)
+  await Promise.all([destroying, adding(tab, 2)])
+  await hasAll(tab, [2])
+})
 
-  await old.waitForFunction(() => globalThis.cluster.closed.aborted)
-  const reason = await old.evaluate(() => globalThis.cluster.closed.reason.message)
-  assert.match(reason, RegExp(`\\(${NEXT}, not ${PACKAGE_VERSION}\\): reload`))
+test("the manual's sample reloads an old tab", LIMIT, async (t) => {
+  const { older, newer, next } = await tabsOf(t)
+  const sample = samplesOf('docs/browser/tabs.md').find((code) => code.includes('siteUpdated'))
+  writeFileSync(join(next, 'sdk/sample.js'), sample.replace("'tabmq'", "'/sdk/index.js'"))
+  const run = (page) => page.evaluate(async () => void (await import(String('/next/sample.js'))))
+  const old = await older()
+  await run(old)
+  await Promise.all([old.waitForEvent('load'), run(await newer())])
+  await run(old)
+})
+
+test('the page says that the site was updated', LIMIT, async (t) => {
+  const { site, browser } = await tabsOf(t)
+  const page = await browser.open(`${site.url}/?lang=en#/play`)
+  await page.waitForFunction(() => globalThis.tabmq?.demo.state === 'running')
+  const name = await page.evaluate(() => globalThis.tabmq.cluster.name)
+  const tab = await browser.open(`${site.url}/pages/blank.html`)
+  await tab.evaluate(
+    async (name) => void (await (await import(String('/next/index.js'))).createCluster({ name })),
+    name,
+  )
+  await says(page, '[data-note=reload]', /site was updated.* 99\.0\.0/)
+  await picture(page, 'site-updated.png')
+
+  // The site still serves the older page, as after a rollback.
+  await page.click('[data-do=reload]')
+  await says(page, '[data-failure=newerTab]', /newer version[^]*close the other tab/)
+  assert.equal(await page.locator('[data-do=takeOver]').count(), 0)
+  await picture(page, 'newer-tab.png')
 })
 
 test('a jobs.js of another version refuses the queues', LIMIT, async (t) => {
-  const page = await (await tabsOf(t))()
+  const page = await (await tabsOf(t)).older()
   const opening = page.evaluate(async () => {
     const [{ createCluster }, { openQueues }, { openJobs }] = await Promise.all(
       ['/sdk/index.js', '/sdk/amqp.js', '/next/jobs.js'].map((path) => import(path)),

@@ -1,4 +1,5 @@
-// An app that uploads photos, for tabs of this build and of the last release.
+// An app that uploads photos, for tabs of different versions.
+import { openQueues } from '/sdk/amqp.js'
 import { createCluster } from '/sdk/index.js'
 import { openJobs } from '/sdk/jobs.js'
 
@@ -6,10 +7,14 @@ const PHOTO_BYTES = 300_000
 const uploaded = []
 let cluster
 let jobs
+/** The code of the last change of the owner. */
+let change
 
 export async function open(options = {}) {
   cluster = await createCluster({ name: 'album', brokers: 1, ...options })
-  jobs = await openJobs(cluster, 'uploads')
+  cluster.on('event', ({ type, coded }) => type === 'ownerChanged' && (change = coded.cause?.code ?? coded.code))
+  // An update must not cost a job its only attempt.
+  jobs = await openJobs(cluster, 'uploads', { attempts: 1 })
   await cluster
     .kafka()
     .admin()
@@ -17,6 +22,9 @@ export async function open(options = {}) {
 }
 
 export const role = () => cluster.role
+export const closedFor = () => ({ code: cluster.closed.reason?.coded.code, change })
+export const close = () => cluster.close()
+export const destroy = () => cluster.destroy()
 export const counts = () => jobs.counts()
 export const uploads = () => uploaded.toSorted()
 
@@ -57,4 +65,72 @@ export function beginUpload() {
       return new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
     })
   })
+}
+
+const LIKES = { queues: [{ name: 'likes', vhost: '/', durable: true, arguments: {} }] }
+const order = (value) => ({ topic: 'orders', messages: [{ value }] })
+let socket
+let transaction
+let worker
+
+function orderInWorker(message, transfer = []) {
+  worker.postMessage(message, transfer)
+  return new Promise((resolve) => (worker.onmessage = ({ data }) => resolve(data)))
+}
+
+/** Leaves work unfinished in an outbox, a transaction, a lent worker and a queue, and has an AMQP socket open. */
+export async function beginWork() {
+  const kafka = cluster.kafka()
+  await kafka.admin().createTopics({ topics: [{ topic: 'orders', numPartitions: 1 }] })
+  await kafka.producer().send(order('sending'))
+  await new Promise((begun) => {
+    const send = (_, { signal }) =>
+      new Promise((_, reject) => {
+        signal.addEventListener('abort', () => reject(signal.reason))
+        begun(undefined)
+      })
+    cluster.upstream({ topic: 'orders', send })
+  })
+
+  transaction = await kafka.producer({ transactionalId: 'checkout', transactionTimeout: 600_000 }).transaction()
+  await transaction.send(order('uncommitted'))
+
+  worker = new Worker('/pages/tabs/lent-worker.js', { type: 'module' })
+  const { port } = cluster.lend()
+  await orderInWorker({ port, values: ['lent'] }, [port])
+
+  const queues = await openQueues(cluster)
+  await queues.api('POST', '/api/definitions', LIKES)
+  const like = { routing_key: 'likes', payload: 'liked', payload_encoding: 'string', properties: { delivery_mode: 2 } }
+  await queues.api('POST', '/api/exchanges/%2F/amq.default/publish', like)
+  socket = new queues.WebSocket('ws://tabmq', 'amqp')
+  await new Promise((resolve) => (socket.onopen = resolve))
+}
+
+/** What the clients of `beginWork` get when they go on. */
+export async function goOn() {
+  const commit = await transaction.commit().then(
+    () => 'committed',
+    () => 'refused',
+  )
+  const { error } = await orderInWorker({ values: ['late'] })
+  return { commit, lent: error ? 'refused' : 'sent', isSocketOpen: socket.readyState === WebSocket.OPEN }
+}
+
+/** Finishes what `beginWork` has left in another tab. */
+export async function finishWork() {
+  const sent = []
+  await new Promise((done) => {
+    const send = async (records) => {
+      sent.push(...records.map(({ value }) => String(value)))
+      if (sent.includes('lent')) done(undefined)
+      return true
+    }
+    cluster.upstream({ topic: 'orders', send })
+  })
+
+  const queues = await openQueues(cluster)
+  const get = { count: 5, ackmode: 'ack_requeue_false', encoding: 'auto' }
+  const { body } = await queues.api('POST', '/api/queues/%2F/likes/get', get)
+  return { sent, likes: body.map(({ payload }) => payload) }
 }

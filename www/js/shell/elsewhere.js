@@ -96,7 +96,7 @@ class Elsewhere extends View {
       )
     }
     const closedFor = source.cluster?.closed.reason
-    if (closedFor && hasCode(closedFor, 'reloadNeeded'))
+    if (closedFor && hasCode(closedFor, 'reloadNeeded', 'siteUpdated', 'newer'))
       return notice('reload', explain(closedFor), button('reload', t('start.update.do'), reload))
     const takeOver = button('take-over', t('shell.takeOver'), () => this.#takeOver())
     switch (source.role) {

@@ -8,24 +8,13 @@ import { addressOf, allowUpgrade, destroy, freeName, known } from '../state/clus
 
 /**
  * `far`: the page can't join a cluster in Node.
- * @typedef {'far'|'full'|'frame'|'storage'|'locks'|'inUse'|'otherTab'|'newerTab'|'newer'|'older'|'files'|'address'|'link'|'reload'|'brokers'} Kind
+ * @typedef {'far'|'full'|'frame'|'storage'|'locks'|'inUse'|'newerTab'|'newer'|'older'|'files'|'address'|'link'|'reload'|'brokers'} Kind
  */
-
-/**
- * Only then can reloading this tab help.
- * @param {import('../../sdk/events.js').Coded} reason has `otherVersion` among its causes
- * @returns {boolean}
- */
-function isOwnerNewer({ code, values, cause }) {
-  if (code !== 'otherVersion' && cause) return isOwnerNewer(cause)
-  return values.owner.localeCompare(values.tab, 'en', { numeric: true }) > 0
-}
 
 /** @param {any} error of createCluster @returns {Kind} */
 function kindOf(error) {
   const { name, option } = error
-  if (name === 'TabmqClusterInUseError')
-    return !hasCode(error, 'otherVersion') ? 'inUse' : isOwnerNewer(error.coded) ? 'newerTab' : 'otherTab'
+  if (name === 'TabmqClusterInUseError') return hasCode(error, 'siteUpdated') ? 'newerTab' : 'inUse'
   if (name === 'LinkClusterError') return 'link'
   if (name === 'OlderError') return 'older'
   if (hasCode(error, 'newer')) return 'newer'
@@ -46,8 +35,7 @@ function kindOf(error) {
 const CHOICES = {
   far: ['again'],
   inUse: ['takeOver', 'again', 'another'],
-  otherTab: ['takeOver', 'reloaded', 'another'],
-  newerTab: ['reloaded', 'takeOver', 'another'],
+  newerTab: ['reloaded', 'another'],
   newer: ['update', 'another'],
   older: ['upgrade', 'another'],
   full: ['start.full.1', 'again', 'salvage', 'memory', 'destroy'],
@@ -109,7 +97,7 @@ class Failure extends View {
     return html`<section class="failure" role="alert" data-failure=${kind}>
       <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
       ${kind === 'far' ? '' : html`<p>${t(`start.${kind}`, { cluster })}</p>`}
-      ${['frame', 'older', 'link', 'otherTab', 'newerTab'].includes(kind) ? '' : html`<p class="said">${explain(this.error)}</p>`}
+      ${['frame', 'older', 'link', 'newerTab'].includes(kind) ? '' : html`<p class="said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>
       <ul class="choices">
         ${choices.map((name) => html`<li class="inline">${this.#choice(name, name === best)}</li>`)}

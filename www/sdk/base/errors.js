@@ -109,11 +109,13 @@ export class TabmqClusterInUseError extends KafkaJSNonRetriableError {
   /** @param {string} name @param {string | Coded} [why] */
   constructor(name, why = coded('notShared', 'this one was asked not to share it')) {
     super(
-      coded(
-        'inUse',
-        "Cluster '{name}' is open in another tab, and {cause}. Take it over (takeOver: true), close that tab, or open a cluster of another name.",
-        { name, cause: why },
-      ),
+      codedOf(why).code === 'siteUpdated'
+        ? why
+        : coded(
+            'inUse',
+            "Cluster '{name}' is open in another tab, and {cause}. Take it over (takeOver: true), close that tab, or open a cluster of another name.",
+            { name, cause: why },
+          ),
     )
   }
 }

@@ -129,7 +129,15 @@ export { breaks } from './time-slicing.js'
 export { checkTopicSpec, replicasOf } from './topic-spec.js'
 export { TurnCounter } from './turn-counter.js'
 export { Value } from './value.js'
-export { DATABASE_VERSION, PACKAGE_VERSION, otherScript, otherVersion, releaseOf } from './versions.js'
+export {
+  DATABASE_VERSION,
+  PACKAGE_VERSION,
+  isNewer,
+  otherScript,
+  otherVersion,
+  releaseOf,
+  siteUpdated,
+} from './versions.js'
 export { withShortList } from './short-list.js'
 export {
   HEAD_BYTES,

@@ -17,6 +17,31 @@ export const DATABASE_VERSION = 11
 export const releaseOf = (version) => (/^\d+\.\d+\.\d/.test(String(version)) ? String(version) : '≤0.8.0')
 
 /**
+ * True if a release is later than another one, in the order of Semantic Versioning. Tabs decide by it which of them
+ * closes, so it must stay the same in every release.
+ * @param {unknown} version
+ * @param {unknown} [than]
+ */
+export function isNewer(version, than = PACKAGE_VERSION) {
+  const [a, b] = [version, than].map((one) => /^(\d+\.\d+\.\d+)(-?).*/.exec(String(one)) ?? ['', '', ''])
+  const order = (/** @type {number} */ part) => a[part].localeCompare(b[part], 'en', { numeric: true })
+  // A prerelease has a hyphen, and comes before its release.
+  return (order(1) || b[2].length - a[2].length || order(0)) > 0
+}
+
+/**
+ * Why a tab can't have the cluster while a newer tab has it open.
+ * @param {string} name the name of the cluster
+ * @param {string} newer the version of that tab
+ */
+export const siteUpdated = (name, newer) =>
+  coded(
+    'siteUpdated',
+    "The site was updated: a tab with tabmq {newer} has opened cluster '{name}', and this tab has {tab}. Reload this tab. If that does not help, close the other one.",
+    { name, newer, tab: PACKAGE_VERSION },
+  )
+
+/**
  * Why a tab can't join the owner.
  * @param {unknown} owner the version that it has sent
  * @param {unknown} tab

@@ -49,7 +49,7 @@ export class Search {
   /**
    * @param {import('./presence.js').Presence} presence @param {string | URL | undefined} hubUrl
    * @param {{ found: (port: MessagePort) => void, refused: (why: string) => void, apart: () => void,
-   *   silent: () => void }} on found: this tab is connected to the owner; refused: the owner does not let this tab
+   *   silent: () => void, asking: () => void }} on asking: called with each question to the tabs; found: this tab is connected to the owner; refused: the owner does not let this tab
    *   join; apart: the owner answered, but did not come to the hub; silent: no tab answers
    */
   constructor(presence, hubUrl, on) {
@@ -91,6 +91,7 @@ export class Search {
   ask() {
     const { id, hub } = this.#meeting
     this.#presence.say({ type: 'seek', meeting: id, hub })
+    if (!this.#stopped) this.#on.asking()
   }
 
   /** @param {any} message `met`, `starting` or `refused` */

@@ -7,6 +7,8 @@ export const LOCK_WAIT_MS = 1500
 const HAND_OVER_WAIT_MS = 3000
 /** The time for which this tab waits while other tabs take over, in ms. */
 const TURN_WAIT_MS = 15000
+/** The pause between two checks of the owner's version while this tab waits without sharing, in ms. */
+const VERSION_CHECK_MS = 1000
 
 /** @typedef {import('./presence.js').Hold} Hold */
 
@@ -34,6 +36,8 @@ export class OwnerLock {
   isTaking = false
   /** Ends the wait for the owner to hand over. */
   stopAsking = () => {}
+  /** Set when the owner answers that it is deleting the data. It can't hand over until it has finished. */
+  isOwnerDeleting = false
 
   /**
    * @param {string} name the name of the cluster
@@ -49,9 +53,17 @@ export class OwnerLock {
    * @param {string | undefined} why the reason that the tabs can't share the cluster, for the error if the wait fails
    */
   claimSoon(why, signal = AbortSignal.timeout(LOCK_WAIT_MS)) {
-    return this.#presence.claim({ signal }).catch((error) => {
-      throw signal.aborted ? new TabmqClusterInUseError(this.#name, why) : error
-    })
+    // A tab up to 0.9.0 stays in the queue after an update, and may get the lock first.
+    const timer = setInterval(async () => {
+      const to = await this.#presence.olderOwners()
+      if (to.length > 0) this.#presence.say({ type: 'handOver', to })
+    }, VERSION_CHECK_MS)
+    return this.#presence
+      .claim({ signal })
+      .catch((error) => {
+        throw signal.aborted ? new TabmqClusterInUseError(this.#name, why) : error
+      })
+      .finally(() => clearInterval(timer))
   }
 
   /**
@@ -80,9 +92,10 @@ export class OwnerLock {
    * Takes the lock from the owner. The owner is first asked to stop, and has `HAND_OVER_WAIT_MS` for that.
    * @param {string | undefined} from an owner that does not respond, and is not asked. The result is null if it is no
    *   longer the owner, or if the lock has become needless
-   * @param {{ isNeedless: () => boolean, beforeAsking: () => void, beforeStealing: () => void }} tab
+   * @param {{ isNeedless: () => boolean, onlyFromOlder?: boolean, beforeAsking: () => void,
+   *   beforeStealing: () => void }} tab
    */
-  async take(from, { isNeedless, beforeAsking, beforeStealing }) {
+  async take(from, { isNeedless, onlyFromOlder, beforeAsking, beforeStealing }) {
     const signal = AbortSignal.timeout(TURN_WAIT_MS)
     const turn = await this.#presence.turnToTakeOver(signal).catch((error) => {
       throw signal.aborted
@@ -92,6 +105,8 @@ export class OwnerLock {
     this.isTaking = true
     try {
       const owners = (await this.#presence.owners())?.filter((id) => id !== this.#presence.id) ?? []
+      // Another tab of this version may have had its turn first.
+      if (onlyFromOlder && (await this.#presence.olderOwners()).length === 0) return null
       if (isNeedless() || (from && !owners.includes(from))) return null
       beforeAsking()
       if (!from && owners.length > 0) await this.#requestHandOver(owners)
@@ -105,15 +120,24 @@ export class OwnerLock {
     }
   }
 
-  /** @param {string[]} owners */
+  /**
+   * @param {string[]} owners
+   * @returns {Promise<void>}
+   */
   #requestHandOver(owners) {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, HAND_OVER_WAIT_MS)
+      const timer = setTimeout(
+        () => resolve(this.isOwnerDeleting ? this.#requestHandOver(owners) : undefined),
+        HAND_OVER_WAIT_MS,
+      )
       this.stopAsking = () => {
         clearTimeout(timer)
         resolve(undefined)
       }
+      this.isOwnerDeleting = false
       this.#presence.say({ type: 'handOver', to: owners })
+      // Only an owner that has not handed over answers this.
+      this.#presence.say({ type: 'seek', to: owners })
     })
   }
 }

@@ -3,17 +3,17 @@
 // owner and opens the brokers from storage. Clients see their connections close and connect again, as they do when
 // brokers are restarted.
 //
-//   opening -> owner      the lock was free, or this tab took it over
+//   opening -> owner      the lock was free, or this tab took it over, as it does from an older version
 //   opening -> joined     the owner let this tab join
 //   joined  -> waiting    the owner closed, crashed, handed over, or stopped responding
 //   joined  -> owner      this tab got the owner's lock, or took it over, as it does to apply its settings
 //   waiting -> joined     another tab became the owner
-//   waiting -> owner      this tab got the lock
+//   waiting -> owner      this tab got the lock, or took it over
 //   owner   -> waiting    this tab handed over; or it was frozen, and another tab took the lock
 //   owner   -> owner      WebKit lost its network process, so this tab restarts its brokers; a joined tab joins again
 //   any     -> waiting    the page entered the back/forward cache
 //   any     -> closed     by a call; because the cluster was destroyed or its data deleted; or taken over from a tab
-//                         that does not share, or by a tab of another version; or because the page needs a reload
+//                         that does not share; or because a newer tab has opened it, or the page needs a reload
 //
 // An owner that has lost the cluster without noticing (because it was frozen, or because its worker outlives the page)
 // can't write: see `beginOwnership`.
@@ -29,10 +29,12 @@ import {
   checkPorts,
   coded,
   codedOf,
+  isNewer,
   isStorageLost,
   onPortsLost,
   otherVersion,
   setTimeLimit,
+  siteUpdated,
 } from '../base/index.js'
 import {
   WorkerPool,
@@ -45,6 +47,7 @@ import {
   onPageCache,
   openFolder,
   openModule,
+  sleep,
 } from '../platform/index.js'
 import { damageWarner } from '../events/index.js'
 import {
@@ -286,6 +289,11 @@ export class Ownership {
 
     this.#host = hostOf(this.#presence.id)
     await this.#presence.enter()
+    // After a rollback, the page that was reloaded may keep its locks for a moment.
+    if (await this.#presence.newerVersion()) {
+      await sleep(LOCK_WAIT_MS, this.closed)
+      await this.#closeIfOutdated()
+    }
     this.closed.throwIfAborted()
     const unlisten = onPageCache(
       () => this.#suspend(),
@@ -298,7 +306,7 @@ export class Ownership {
       checkConfigs(this.#options.config)
       checkStartTopics(this.#options.topics)
     }
-    const hold = free ?? (takeOver && (await this.#takeLock()))
+    const hold = free ?? (await (takeOver ? this.#takeLock() : this.#takeLockFromOlder()))
     if (hold && (await this.#becomeOwner(hold))) return
     this.closed.throwIfAborted()
 
@@ -329,8 +337,10 @@ export class Ownership {
    * @param {string} [why]
    */
   async #becomeOwnerOrFail(why) {
-    const hold = await this.#lock.claimSoon(why, this.#options.wait ? this.closed : undefined)
-    if (!(await this.#becomeOwner(hold))) throw new TabmqClusterInUseError(this.#name)
+    const hold = await this.#lock.claimSoon(why, this.#options.wait ? this.closed : undefined).catch((error) => {
+      throw this.closed.reason ?? error
+    })
+    if (!(await this.#becomeOwner(hold))) throw this.closed.reason ?? new TabmqClusterInUseError(this.#name)
   }
 
   /**
@@ -373,8 +383,11 @@ export class Ownership {
     const interrupted = () => owning.mustRestart && this.#becomeOwner(hold)
     hold?.stolen.then(() => this.#loseOwnership(owning, 'taken over'))
     try {
+      if (hold) await this.#closeIfOutdated()
       if (hold && this.#clusterId) await this.#closeIfDeleted()
       if (!isOurs()) return interrupted()
+      // Older tabs close when they hear this, also those that wait without sharing.
+      if (hold) this.#presence.say({ type: 'starting' })
       const epoch = hold && (await nextEpoch(this.#name))
       // A tab that was frozen since it got the lock may have lost it. Its epoch would be the latest all the same.
       if (hold && !(await this.#presence.owners())?.includes(this.#presence.id))
@@ -481,6 +494,28 @@ export class Ownership {
     return true
   }
 
+  /** Closes the cluster if a newer tab has it open. This tab may have missed that tab's messages. */
+  async #closeIfOutdated() {
+    const newer = await this.#presence.newerVersion()
+    if (newer) this.#closeForUpdate(newer)
+  }
+
+  /**
+   * Leaves the cluster to a newer tab, unless this tab is deleting it.
+   * @param {string} newer its version
+   */
+  #closeForUpdate(newer) {
+    if (!this.#deletion.hasBegun)
+      this.#closeForOther(new TabmqClusterInUseError(this.#name, siteUpdated(this.#name, newer)))
+  }
+
+  /** @param {Error} error why this tab can't share the cluster with the tab that has it */
+  #closeForOther(error) {
+    if (this.closed.aborted) return
+    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...because(error) })
+    this.#close('taken over', error)
+  }
+
   /**
    * Makes way for a later owner. When a site's data is cleared, Chromium leaves its open pages their old locks, which
    * new pages don't see. Two such pages would take the cluster from each other for ever.
@@ -492,9 +527,7 @@ export class Ownership {
     const owners = mayBeApart ? await this.#presence.owners() : null
     if (!owners?.includes(this.#presence.id) || owners.includes(tab)) return this.#loseOwnership(owning, 'taken over')
     if ((await this.#closeIfDeleted()) || this.closed.aborted) return
-    const error = new TabmqClusterInUseError(this.#name, TABS_APART)
-    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...because(error) })
-    this.#close('taken over', error)
+    this.#closeForOther(new TabmqClusterInUseError(this.#name, TABS_APART))
   }
 
   /**
@@ -512,11 +545,13 @@ export class Ownership {
 
   #makeWay() {
     this.#feed.emit({ type: 'ownerGone', broker: null, ...ownerReason(this.#lastOwnerEndReason) })
-    if (!this.#isCached) this.#waitOrClose()
+    if (!this.#isCached) void this.#waitOrClose()
   }
 
-  #waitOrClose() {
+  async #waitOrClose() {
     if (this.#options.tabs === 'shared' && globalThis.SharedWorker) return this.#waitForOwnership()
+    await this.#closeIfOutdated()
+    if (this.closed.aborted) return
     this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#lastOwnerEndReason) })
     this.#close()
   }
@@ -540,11 +575,16 @@ export class Ownership {
     // The page that was left for this one may still have the lock.
     const isShared = this.#options.tabs === 'shared' && globalThis.SharedWorker
     const signal = AbortSignal.timeout(LOCK_WAIT_MS)
-    const hold = isShared ? null : await this.#presence.claim({ signal }).catch(() => null)
+    const hold = isShared
+      ? null
+      : await this.#presence
+          .claim({ signal })
+          .catch(() => this.#takeLockFromOlder())
+          .catch(() => null)
     if (this.#isCached || this.#ownedCluster || this.closed.aborted) return hold?.release()
     if (hold) return this.#inherit(hold)
     if (!isShared) this.#lastOwnerEndReason = 'taken over'
-    this.#waitOrClose()
+    await this.#waitOrClose()
   }
 
   /** Handles the end of WebKit's network process. The checks need no timer, because idle brokers report metrics too. */
@@ -603,7 +643,17 @@ export class Ownership {
           )
       },
       silent: () => this.#replaceSilentOwner(null),
+      asking: () => void this.#compareVersions(),
     })
+  }
+
+  /** Tabs up to 0.9.0 don't know that they are outdated, and may get the lock whenever the owner changes. */
+  async #compareVersions() {
+    await this.#closeIfOutdated()
+    if ((await this.#presence.olderOwners()).length === 0) return
+    const hold = await this.#takeLock({ onlyFromOlder: true }).catch(() => null)
+    if (hold) await this.#inherit(hold)
+    else if (!this.#joined && !this.#search?.isRunning) this.#waitForOwnership()
   }
 
   /**
@@ -616,6 +666,8 @@ export class Ownership {
     } catch (error) {
       if (this.#opening) return this.#opening.reject(error)
       if (error instanceof TabmqReloadError) return this.#closeForReload(error)
+      // A newer tab has come and gone, and has upgraded the data.
+      if (codedOf(error).code === 'newer') return this.#closeForOther(error)
       this.#feed.emit({ type: 'ownerFailed', broker: null, ...because(error) })
       setTimeout(() => {
         if (!this.#ownedCluster) this.#waitForOwnership()
@@ -637,7 +689,6 @@ export class Ownership {
       presence: this.#presence,
       isBusy: () => this.#presence.isOwnerBusy(),
       welcomed: ({ version, epoch, known, unstoredSettings }) => {
-        if (version !== PACKAGE_VERSION) this.#failToJoin(otherVersion(version, PACKAGE_VERSION))
         if (version !== PACKAGE_VERSION || epoch < this.#epoch) return false
         this.#epoch = epoch
         this.#options.brokers = undefined
@@ -678,7 +729,7 @@ export class Ownership {
    */
   async #takeOverForSettings() {
     try {
-      const hold = await this.#takeLock(undefined, () => !this.#opening)
+      const hold = await this.#takeLock({ isNeedless: () => !this.#opening })
       if (hold) await this.#inherit(hold)
       else if (!this.#joined) this.#waitForOwnership()
     } catch (error) {
@@ -722,9 +773,8 @@ export class Ownership {
    */
   #failToJoin(why) {
     const error = new TabmqClusterInUseError(this.#name, why)
-    if (this.#opening) return this.#opening.reject(error)
-    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...because(error) })
-    this.#close('taken over', error)
+    if (this.#opening) this.#opening.reject(error)
+    else this.#closeForOther(error)
   }
 
   /**
@@ -736,18 +786,18 @@ export class Ownership {
     // The lock is free, so this tab or another one will get it.
     if (owners === null) return this.#waitForOwnership()
     if (owners.length === 0) return this.#failToJoin(otherVersion(undefined, PACKAGE_VERSION))
-    const hold = await this.#takeLock(owner ?? owners[0]).catch(() => null)
+    const hold = await this.#takeLock({ from: owner ?? owners[0] }).catch(() => null)
     if (hold) this.#inherit(hold)
     else this.#waitForOwnership()
   }
 
   /**
    * Takes the lock, unless this tab becomes the owner or closes meanwhile.
-   * @param {string} [from] a silent owner
-   * @param {() => boolean} [isNeedless]
+   * @param {{ from?: string, onlyFromOlder?: boolean, isNeedless?: () => boolean }} [options] from: a silent owner
    */
-  #takeLock(from, isNeedless = () => false) {
+  #takeLock({ from, onlyFromOlder, isNeedless = () => false } = {}) {
     return this.#lock.take(from, {
+      onlyFromOlder,
       isNeedless: () => this.closed.aborted || this.#ownedCluster !== null || isNeedless(),
       beforeAsking: () => this.#search?.stop(),
       // If the link is still open, the owner has not responded.
@@ -755,11 +805,21 @@ export class Ownership {
     })
   }
 
+  /** Resolves with null if the owner is not older. Then it does not wait for its turn either. */
+  async #takeLockFromOlder() {
+    return (await this.#presence.olderOwners()).length > 0 ? this.#takeLock({ onlyFromOlder: true }) : null
+  }
+
   /**
    * Handles a message of another tab. See presence.js.
    * @param {any} message
    */
   #handleMessage(message) {
+    if (isNewer(message.version)) {
+      if (message.type === 'handOver') this.#handOver(message.tab)
+      this.#closeForUpdate(message.version)
+    }
+
     switch (message.type) {
       case 'seek':
         if (this.#deletion.hasBegun) this.#presence.say({ type: 'starting', to: message.tab })
@@ -767,10 +827,11 @@ export class Ownership {
         break
       case 'met':
       case 'refused':
+        // `#compareVersions` deals with an older owner.
         if (message.version === PACKAGE_VERSION) this.#search?.heard(message)
-        else this.#search?.heard({ type: 'refused', why: otherVersion(message.version, PACKAGE_VERSION) })
         break
       case 'starting':
+        if (message.to) this.#lock.isOwnerDeleting = true
         this.#search?.heard(message)
         break
       case 'owner':

@@ -3,22 +3,24 @@
 //
 //   tabmq/<name>               the owner has it
 //   tabmq/<name>/tab/<id>      each tab has its own for as long as it lives
+//   tabmq/<name>/version/<id>/<version>   held along with that one, except by tabs up to 0.9.0
 //   tabmq/<name>/take over     held while taking over the owner's lock, so that only one tab does
 //   tabmq/<name>/busy          shared by the pages that are running jobs
 //
 // A frozen tab keeps its locks, so heartbeats detect it (heartbeat.js). Tabs that are not connected yet use a
-// BroadcastChannel. Each message also has the tab's `version` (base/versions.js). Tabs of different versions refuse
-// and replace each other through these locks and messages, so they must stay the same in every release:
+// BroadcastChannel. Each message also has the tab's `version` (base/versions.js). A tab closes the cluster when it
+// finds a newer version in a lock or in any message, and takes over from an older owner. Later releases replace this
+// one in that way, so these locks and messages must stay the same in every release:
 //
 //   { type: 'seek', tab, meeting, hub }  a tab looks for the owner, and waits for it at this hub under `meeting`
 //   { type: 'met', to, tab }             the owner is on its way to the hub
-//   { type: 'starting', to, tab }        the owner is still starting: ask again
+//   { type: 'starting', to, tab }        the owner is starting or deleting: ask again. At first it tells all tabs
 //   { type: 'refused', to, why }         the owner does not let the tab join
 //   { type: 'owner', tab, epoch }        a tab has become the owner
 //   { type: 'handOver', to, tab }        asks the owner to stop; `to` is a list: one page may have it open twice
 //   { type: 'handedOver', to, tab }      the owner has stopped: take its lock
 //   { type: 'destroying', tab }          the data is being deleted: tabs that are between two owners close
-import { PACKAGE_VERSION, busyLockOf } from '../base/index.js'
+import { PACKAGE_VERSION, busyLockOf, isNewer } from '../base/index.js'
 
 /**
  * A lock that this tab has. `stolen` resolves when another tab has taken it.
@@ -59,8 +61,9 @@ export class Presence {
   id = crypto.randomUUID()
   #name
   #busy
+  #versions
   #channel
-  /** @type {Hold | null} */ #own = null
+  /** @type {Hold[]} */ #own = []
   #hasLeft = false
 
   /**
@@ -69,6 +72,7 @@ export class Presence {
    */
   constructor(cluster, heard) {
     this.#name = `tabmq/${cluster}`
+    this.#versions = `${this.#name}/version/`
     this.#busy = busyLockOf(cluster)
     this.#channel = new BroadcastChannel(this.#name)
     this.#channel.onmessage = ({ data }) => {
@@ -82,13 +86,15 @@ export class Presence {
   }
 
   async enter() {
-    this.#own = await lock(this.#tab(this.id), {})
-    if (this.#hasLeft) this.#own.release()
+    // The version comes first, because a tab without one counts as older.
+    for (const name of [`${this.#versions}${this.id}/${PACKAGE_VERSION}`, this.#tab(this.id)])
+      this.#own.unshift(await lock(name, {}))
+    if (this.#hasLeft) this.exit()
   }
 
   /** Lets other tabs see this one as gone, until it enters again. */
   exit() {
-    this.#own?.release()
+    for (const hold of this.#own.splice(0)) hold.release()
   }
 
   leave() {
@@ -137,13 +143,38 @@ export class Presence {
    * @returns {Promise<string[] | null>}
    */
   async owners() {
+    return this.#ownersIn(await heldLocks())
+  }
+
+  /** Those of `owners` that have an older version than this tab. */
+  async olderOwners() {
     const held = await heldLocks()
+    return (this.#ownersIn(held) ?? []).filter((id) => isNewer(PACKAGE_VERSION, this.#versionsIn(held).get(id)))
+  }
+
+  /** The version of a tab that is newer than this one, even a frozen one; undefined if there is none. */
+  async newerVersion() {
+    return [...this.#versionsIn(await heldLocks()).values()].find((version) => isNewer(version))
+  }
+
+  /** @param {{ name: string, clientId: string }[]} held */
+  #ownersIn(held) {
     const owner = held.find(({ name }) => name === this.#name)
     if (!owner) return null
     const prefix = this.#tab('')
     return held
       .filter(({ name, clientId }) => clientId === owner.clientId && name.startsWith(prefix))
       .map(({ name }) => name.slice(prefix.length))
+  }
+
+  /**
+   * The version of each tab, by its id.
+   * @param {{ name: string }[]} held
+   */
+  #versionsIn(held) {
+    const prefix = this.#versions
+    const paths = held.flatMap(({ name }) => (name.startsWith(prefix) ? [name.slice(prefix.length).split('/')] : []))
+    return new Map(paths.map(([id, version]) => [id, version]))
   }
 
   /** True if the owner's page is running jobs. */

@@ -100,13 +100,15 @@ export interface ClusterOptions {
    * 'shared' (default): all tabs use the same brokers. The first tab is the owner: the brokers are its workers. A tab
    * that names another `profile`, `config` or version takes over to apply it. If the owner closes, crashes or stops
    * responding, another tab becomes the owner and starts the brokers from storage. Producers and consumers in all tabs
-   * reconnect and continue. A tab with another version of tabmq gets a TabmqClusterInUseError unless it passes
-   * `takeOver`, which closes the cluster in the other tabs.
+   * reconnect and continue.
    *
    * 'exclusive': only one tab can open the cluster. The others get a TabmqClusterInUseError.
    *
    * Clusters in memory always belong to one tab or process. Browsers without SharedWorker treat 'shared' as
    * 'exclusive'.
+   *
+   * In either case, a tab with a newer tabmq takes over from older tabs. They close with a TabmqClusterInUseError whose
+   * `coded.code` is 'siteUpdated'.
    */
   tabs?: 'shared' | 'exclusive'
   /**
@@ -115,7 +117,7 @@ export interface ClusterOptions {
    * TabmqClusterInUseError.
    */
   wait?: boolean
-  /** True: this tab becomes the owner, as with `cluster.takeOver()`. Default false. */
+  /** True: this tab becomes the owner, as with `cluster.takeOver()`, unless a newer tab is open. Default false. */
   takeOver?: boolean
   /** Closes the cluster, while it opens or later. `AbortSignal.timeout()` limits only the time for opening. */
   signal?: AbortSignal

@@ -288,6 +288,7 @@ export default {
   'error.notShared': 'this one was asked not to share it',
   'error.otherVersion':
     'that tab has another version of tabmq ({owner}, not {tab}): reload this tab, or else reload the other tab',
+  'error.siteUpdated': 'The site was updated, and a tab with tabmq {newer} has opened the cluster. Reload this tab.',
   'error.takenMeanwhile': 'Another tab has taken over the cluster in the meantime.',
   'error.noTab': "No tab is running the cluster '{name}' right now. Try again in a moment.",
   'error.closedHere': "The cluster '{name}' is closed in this tab. Reload the page.",

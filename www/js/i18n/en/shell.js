@@ -92,10 +92,8 @@ export default {
   'start.locks': "Web Locks aren't available at this address. Without them, two tabs could write the same data.",
   'start.locks.1': 'Open the page over https, or at http://localhost.',
   'start.inUse': "Another tab runs the brokers of {cluster}. Two tabs can't write the same data.",
-  'start.otherTab':
-    'Another tab runs {cluster} with an earlier version of tabmq. Take over, or reload the other tab and then this one.',
   'start.newerTab': 'Another tab runs {cluster} with a newer version of tabmq.',
-  'start.reloaded.text': 'When both tabs have the same version, they share the cluster.',
+  'start.reloaded.text': 'Reload to get that version. If this message comes back, close the other tab first.',
   'start.reloaded.do': 'Reload this tab',
   'start.newer': 'A newer version of tabmq has written {cluster}. This page leaves its data as it is.',
   'start.older': 'Another program created {cluster} with an earlier version of tabmq. Nothing was changed.',

@@ -275,6 +275,7 @@ export default {
   'error.inUse': '{name} 클러스터가 다른 탭에 열려 있습니다({cause}).',
   'error.notShared': '이 탭은 함께 쓰지 않도록 설정됨',
   'error.otherVersion': '그 탭의 tabmq 버전이 다름(그 탭 {owner}, 이 탭 {tab}). 이 탭이나 그 탭을 새로 고치세요',
+  'error.siteUpdated': '사이트가 업데이트되어 tabmq {newer} 버전의 탭이 클러스터를 열었습니다. 이 탭을 새로 고치세요.',
   'error.takenMeanwhile': '그사이 다른 탭이 클러스터를 넘겨받았습니다.',
   'error.noTab': '지금은 {name} 클러스터를 실행하는 탭이 없습니다. 잠시 뒤에 다시 시도하세요.',
   'error.closedHere': '이 탭에서 {name} 클러스터가 닫혔습니다. 페이지를 새로 고치세요.',

@@ -88,10 +88,8 @@ export default {
   'start.locks.1': '페이지를 https 또는 http://localhost 주소로 여세요.',
   'start.inUse':
     '다른 탭에서 {cluster} 클러스터의 브로커를 실행하고 있습니다. 두 탭이 같은 데이터를 동시에 쓸 수는 없습니다.',
-  'start.otherTab':
-    '다른 탭이 이전 버전의 tabmq로 {cluster} 클러스터를 실행하고 있습니다. 이어받거나, 그 탭을 먼저 새로 고친 뒤 이 탭을 새로 고치세요.',
   'start.newerTab': '다른 탭이 더 새로운 버전의 tabmq로 {cluster} 클러스터를 실행하고 있습니다.',
-  'start.reloaded.text': '두 탭의 버전이 같으면 클러스터를 함께 씁니다.',
+  'start.reloaded.text': '새로 고치면 그 버전을 받습니다. 이 메시지가 다시 나오면 그 탭을 먼저 닫으세요.',
   'start.reloaded.do': '이 탭 새로 고침',
   'start.newer':
     '더 새로운 버전의 tabmq가 {cluster} 클러스터를 기록했습니다. 이 페이지는 그 데이터를 건드리지 않습니다.',
