@@ -67,7 +67,7 @@ test('versions are ordered as in Semantic Versioning', () => {
   // 0.8.0 sends '1.9', and earlier releases may send none.
   for (const ordered of [
     ['1.9', ...releases],
-    [null, ...releases],
+    [undefined, ...releases],
   ])
     for (const [i, a] of ordered.entries())
       for (const [j, b] of ordered.entries()) assert.equal(isNewer(a, b), i > j, `${a} and ${b}`)
@@ -96,6 +96,51 @@ test('of three versions that open at once, the latest has the cluster, even whil
   await last.close()
   await adding(old, 2)
 })
+
+/** Plays an owner up to 0.9.0, which has no lock with its version. It hands over, but does not answer otherwise. */
+async function playRelease() {
+  const channel = new BroadcastChannel('tabmq/album')
+  channel.onmessage = ({ data }) =>
+    data.type === 'handOver' && channel.postMessage({ type: 'handedOver', to: data.tab, tab: 'old', version: '0.9.0' })
+  const hold = (name) =>
+    new Promise((held) => navigator.locks.request(name, () => new Promise(() => held(null))).catch(() => {}))
+  await Promise.all([hold('tabmq/album'), hold('tabmq/album/tab/old')])
+}
+
+test('a tab without a lock for its version counts as older, and is told to reload', LIMIT, async (t) => {
+  const { older } = await tabsOf(t)
+  const old = await older()
+  await old.evaluate(playRelease)
+  const tab = await older()
+  await tab.evaluate(() => delete globalThis.SharedWorker)
+  await album(tab, 'open')
+
+  for (const version of [undefined, '1.9', '0.9.0']) {
+    const answer = await old.evaluate((version) => {
+      const channel = new BroadcastChannel('tabmq/album')
+      channel.postMessage({ type: 'seek', tab: 'old', meeting: 'm', version })
+      return new Promise((resolve) => (channel.onmessage = ({ data }) => resolve(data)))
+    }, version)
+    assert.equal(answer.type, 'refused')
+    assert.match(answer.why, /version of tabmq \([\d.]+, not (≤0\.8|0\.9)\.0\): reload this tab/)
+  }
+  assert.equal(await album(tab, 'role'), 'owner')
+})
+
+for (const tabs of ['shared', 'exclusive'])
+  test(`a newer page takes its ${tabs} cluster back when it leaves the back/forward cache`, LIMIT, async (t) => {
+    const { older, newer } = await tabsOf(t)
+    const tab = await adding(await newer(), 1, { tabs })
+    // Chromium caches no page that has a lock, so the test sends the events.
+    const send = (type) =>
+      tab.evaluate((type) => dispatchEvent(new PageTransitionEvent(type, { persisted: true })), type)
+    await send('pagehide')
+    const old = await adding(await older(), 2, { tabs })
+
+    await send('pageshow')
+    assert.deepEqual(await closes(old), UPDATED)
+    await hasAll(tab, [1, 2])
+  })
 
 test('a new tab lets an older one finish deleting the cluster', LIMIT, async (t) => {
   const { older, newer } = await tabsOf(t)

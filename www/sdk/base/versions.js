@@ -18,11 +18,11 @@ export const releaseOf = (version) => (/^\d+\.\d+\.\d/.test(String(version)) ? S
 
 /**
  * True if a release is later than another one, in the order of Semantic Versioning. Tabs decide by it which of them
- * closes, so it must stay the same in every release.
+ * closes, so it must stay the same in every release. Anything that is no such version counts as the earliest.
  * @param {unknown} version
- * @param {unknown} [than]
+ * @param {unknown} than
  */
-export function isNewer(version, than = PACKAGE_VERSION) {
+export function isNewer(version, than) {
   const [a, b] = [version, than].map((one) => /^(\d+\.\d+\.\d+)(-?).*/.exec(String(one)) ?? ['', '', ''])
   const order = (/** @type {number} */ part) => a[part].localeCompare(b[part], 'en', { numeric: true })
   // A prerelease has a hyphen, and comes before its release.

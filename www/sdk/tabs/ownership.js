@@ -815,7 +815,7 @@ export class Ownership {
    * @param {any} message
    */
   #handleMessage(message) {
-    if (isNewer(message.version)) {
+    if (isNewer(message.version, PACKAGE_VERSION)) {
       if (message.type === 'handOver') this.#handOver(message.tab)
       this.#closeForUpdate(message.version)
     }

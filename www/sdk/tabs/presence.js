@@ -154,7 +154,7 @@ export class Presence {
 
   /** The version of a tab that is newer than this one, even a frozen one; undefined if there is none. */
   async newerVersion() {
-    return [...this.#versionsIn(await heldLocks()).values()].find((version) => isNewer(version))
+    return [...this.#versionsIn(await heldLocks()).values()].find((version) => isNewer(version, PACKAGE_VERSION))
   }
 
   /** @param {{ name: string, clientId: string }[]} held */
