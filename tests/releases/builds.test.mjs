@@ -4,16 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
-import {
-  LIMIT,
-  adding,
-  album,
-  closes,
-  freeze,
-  hasAll,
-  testFrozenTabsOf,
-  testUpdateFrom,
-} from '../package/tabs/updates.mjs'
+import { LIMIT, adding, album, closes, freeze, hasAll, testFrozenTabsOf, testUpdateFrom } from '../support/updates.mjs'
 import { Peer } from '../support/amqp1/peer.mjs'
 import { showMessage } from '../support/amqp1/values.mjs'
 import { contentsOf, scratch } from '../support/folders.mjs'

@@ -8,7 +8,16 @@ import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { scratch } from '../../support/folders.mjs'
 import { samplesOf } from '../../support/markdown.mjs'
 import { picture, says } from '../../support/page.mjs'
-import { LIMIT, adding, album, closes, freeze, hasAll, testFrozenTabsOf, testUpdateFrom } from './updates.mjs'
+import {
+  LIMIT,
+  adding,
+  album,
+  closes,
+  freeze,
+  hasAll,
+  testFrozenTabsOf,
+  testUpdateFrom,
+} from '../../support/updates.mjs'
 
 // As texts, these are in the opposite order.
 const NEXT = '99.0.0'

@@ -1,8 +1,8 @@
 // The tests of a site's update that run with both a copy of this build and the builds of releases.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { until } from '../../support/browser.mjs'
-import { inTab } from '../../support/releases.mjs'
+import { until } from './browser.mjs'
+import { inTab } from './releases.mjs'
 
 export const LIMIT = { timeout: 180_000 }
 
@@ -65,7 +65,7 @@ export function testUpdateFrom(release, tabsOf, { closedFor, unsharedCode, refus
     assert.deepEqual(roles.toSorted(), ['joined', 'owner'])
     for (const page of [owner, joined]) {
       assert.deepEqual(await closes(page), closedFor)
-      await assert.rejects(album(page, 'add', 9))
+      await assert.rejects(album(page, 'add', 9), /closed/)
     }
     assert.deepEqual(await album(owner, 'goOn'), { commit: 'refused', lent: 'refused', isSocketOpen: false })
     await assert.rejects(album(joined, 'destroy'), /open in another tab/)
