@@ -71,7 +71,7 @@ test('a share consumer that stops releases the records that it has not decoded',
       await worker.acknowledge(message, 'accept')
       if (counts.push(deliveryCount) === last) break
     }
-  assert.deepEqual(counts, [1, ...Array(RECORDS - 1).fill(2)])
+  assert.deepEqual(counts, Array(RECORDS).fill(1))
 })
 
 test('decodeBatches decodes the later batches only when they are used', async () => {

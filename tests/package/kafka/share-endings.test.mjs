@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import { RejectError, clientOf, logLevel } from '../../../dist/sdk/node.js'
+import { RejectError, clientOf, joinCluster, logLevel } from '../../../dist/sdk/node.js'
 import { open, sendTo, until } from '../../support/node.mjs'
 
 /**
@@ -123,25 +123,73 @@ test('a program hears of each record that is given up, and of no other', async (
 test('a loop hears of them too, with the topic of their dead letters', async (t) => {
   const { worker, givenUp } = await start(t, ['rejected', 'left'], { 'errors.deadletterqueue.topic.name': 'dlq.tasks' })
   for await (const { message, deliveryCount } of worker) {
-    if (deliveryCount === 5) break
     await worker.acknowledge(message, message.value.text() === 'rejected' ? 'reject' : 'release')
+    if (deliveryCount === 5) break
   }
   assert.deepEqual(givenUp, ['0 rejected 1 null dlq.tasks', '1 exhausted 5 null dlq.tasks'])
 })
 
-test('a record whose deliveries were used up by workers that ended is reported before its last one', async (t) => {
-  const { cluster, offset } = await start(t, ['long'], { 'share.delivery.count.limit': '3' })
-  /** @type {string[]} */
-  const steps = []
-  t.mock.method(console, 'warn', (/** @type {string} */ text) => /delivery limit/.test(text) && steps.push('warning'))
-  for (const visit of [1, 2, 3]) {
-    const { port, end } = cluster.lend()
-    const worker = (await clientOf(port)).kafka().shareConsumer({ groupId: 'workers' })
-    worker.on(worker.events.LAST_DELIVERY, ({ payload }) => void steps.push(`last of ${payload.offset}`))
-    await worker.subscribe({ topic: 'tasks', fromBeginning: true })
-    await worker.run({ eachMessage: ({ deliveryCount }) => new Promise(() => steps.push(`delivery ${deliveryCount}`)) })
-    await until('the task has begun', () => steps.includes(`delivery ${visit}`)).finally(end)
-  }
-  await until('the record is given up', async () => (await offset()) === '1')
-  assert.deepEqual(steps, ['delivery 1', 'delivery 2', 'warning', 'last of 0', 'delivery 3'])
+test('a record is reported before its last delivery, which a stop does not use up', { timeout: 60_000 }, async (t) => {
+  const { worker, steps, givenUp, offset } = await start(t, ['long'], { 'share.delivery.count.limit': '2' })
+  worker.on(worker.events.LAST_DELIVERY, ({ payload }) => void steps.push(`last of ${payload.offset}`))
+  for (const type of [undefined, 'accept'])
+    for await (const { message, deliveryCount } of worker) {
+      steps.push(`delivery ${deliveryCount}`)
+      if (deliveryCount === 1 || type) await worker.acknowledge(message, type ?? 'release')
+      if (deliveryCount === 2) break
+    }
+  const last = ['last of 0', 'delivery 2', 'STOP']
+  assert.deepEqual([steps, givenUp, await offset()], [['delivery 1', ...last, ...last], [], '1'])
 })
+
+const offline = () => Promise.reject(new TypeError('Failed to fetch'))
+const endless = () => new Promise(() => {})
+
+/** Each way starts a member, and returns its `kafka`, its options, its handler and the function that ends it. */
+const WAYS = {
+  'a stop during a retry': ({ kafka }) => ({ kafka, handle: offline, end: (worker) => worker.stop() }),
+  'a disconnect with records that the handler has not seen': ({ kafka }) => {
+    const { promise, reject } = Promise.withResolvers()
+    const end = (worker) => Promise.all([worker.disconnect(), reject(new Error('aborted'))])
+    return { kafka, options: { maxRecords: 3 }, handle: () => promise, end }
+  },
+  'a signal': ({ kafka }) => {
+    const view = new AbortController()
+    const end = (worker) => (view.abort(), worker.stop())
+    return { kafka, options: { signal: view.signal }, handle: offline, end }
+  },
+  'a handler that outlasts the stop': ({ cluster }) => ({
+    kafka: cluster.kafka({ logLevel: logLevel.NOTHING, requestTimeout: 2000 }),
+    handle: endless,
+    end: (worker) => worker.stop(),
+  }),
+  'closing a joined cluster': async ({ cluster }) => {
+    const joined = await joinCluster(await cluster.ui())
+    return { kafka: joined.kafka({ logLevel: logLevel.NOTHING }), handle: offline, end: () => joined.close() }
+  },
+  'a lost connection': async ({ cluster }) => {
+    const { port, end } = cluster.lend()
+    return { kafka: (await clientOf(port)).kafka({ logLevel: logLevel.NOTHING }), handle: endless, end }
+  },
+}
+
+for (const [name, way] of Object.entries(WAYS))
+  test(`${name} costs no delivery`, async (t) => {
+    const parts = await start(t, ['a', 'b', 'c'], { 'share.delivery.count.limit': '2' })
+    for (let visit = 0; visit < 2; visit++) {
+      const { kafka, options, handle, end } = await way(parts)
+      const member = kafka.shareConsumer({ groupId: 'workers', ...options })
+      await member.subscribe({ topic: 'tasks', fromBeginning: true })
+      let hasBegun = false
+      await member.run({ eachMessage: () => ((hasBegun = true), handle()) })
+      await until('a task has begun', () => hasBegun)
+      await end(member)
+    }
+
+    const handled = []
+    await parts.worker.run({
+      eachMessage: async ({ message, deliveryCount }) => void handled.push(`${message.value} ${deliveryCount}`),
+    })
+    await until('all tasks are finished', async () => (await parts.offset()) === '3')
+    assert.deepEqual(handled.sort(), ['a 1', 'b 1', 'c 1'])
+  })

@@ -70,8 +70,12 @@ test(
     await says(page, '[data-in-flight]', /orders-\d @\d+\s*shares-\d\s*\d+ sec\s*1/)
     assert.deepEqual(await violations(page), [])
     await picture(page, 'share-group.png')
+    // A task that has just begun can't end before the crash.
+    const taskOfFirst = async () => /orders-\d @\d+(?=\s*shares-1)/.exec(await page.textContent('tabmq-in-flight'))?.[0]
+    const earlier = await taskOfFirst()
+    const task = await until('the member begins a task', () => taskOfFirst().then((one) => one !== earlier && one))
     await page.click('[data-consumer=shares-1] [data-do=crash]')
-    await says(page, 'tabmq-in-flight', /shares-[23]\s*\d+ sec\s*2/)
+    await says(page, 'tabmq-in-flight', new RegExp(`${task}\\s*shares-[23]\\s*\\d+ sec\\s*1`))
 
     await goTo(page, 'groups')
     await says(page, '[data-key=classics]', /classic\s*Stable.*generation \d+/)

@@ -8,8 +8,7 @@ export interface ShareConsumerOptions<T = Value> {
   groupId: string
   /**
    * How many records this consumer reserves at once, of each broker. Default: as many as the program works on, and up
-   * to 2,000 while it is fast. As in Kafka, a reserved record counts as delivered even if the consumer stops before the
-   * program has seen it; after five deliveries it is given up.
+   * to 2,000 while it is fast.
    */
   maxRecords?: number
   maxWaitTimeInMs?: number
@@ -29,7 +28,10 @@ export interface ShareRecord<T = Value> {
   topic: string
   partition: number
   message: KafkaMessage<T>
-  /** 1 for the first delivery. The broker gives a record up after `group.share.delivery.count.limit` deliveries. */
+  /**
+   * 1 for the first delivery. A release or an expired lock uses one up, and on Apache Kafka so does a stop. The broker
+   * gives a record up after `group.share.delivery.count.limit` deliveries.
+   */
   deliveryCount: number
 }
 export interface ShareMessagePayload<T = Value> extends ShareRecord<T> {

@@ -57,7 +57,7 @@ export class ShareFailures {
   }
 
   /**
-   * Reports the records that are on their last delivery. After a reload or a crash, no member could report their loss.
+   * Reports the records that are on their last delivery. If a lock expires, no member can report the loss.
    * @param {import('./run.js').Delivery[]} records
    */
   async warnOfLast(records) {

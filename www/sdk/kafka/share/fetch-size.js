@@ -1,6 +1,6 @@
 // How many records a share consumer reserves: as many as its program handles in 50 ms. A fast program needs many in
-// each fetch. A slow one must not reserve more than it works on: other members could have done these records, and each
-// stop would count as one of their few deliveries. Only the program's own time counts, not that of the fetches.
+// each fetch. A slow one must not reserve more than it works on: other members could have done these records, and Kafka
+// counts each stop as one of their few deliveries. Only the program's own time counts, not that of the fetches.
 
 const WINDOW_MS = 50
 /** Kafka's default of `share.partition.max.record.locks`: a partition gives no more at once. */

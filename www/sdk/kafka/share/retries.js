@@ -54,7 +54,7 @@ export class ShareRetries {
     return this.#failedInRow >= OUTAGE_RECORDS
   }
 
-  /** Slows the fetches down in an outage: each record that this member holds loses a delivery if it stops. */
+  /** Slows the fetches down in an outage: on Kafka, a stop costs each record that this member holds a delivery. */
   pauseFetching() {
     return sleep(this.#parts.retry.initialRetryTime, this.#ending.signal)
   }
@@ -104,8 +104,8 @@ export class ShareRetries {
 
   /**
    * After the last retry, a consumer joins its group again and begins new retries. A share consumer reports the same
-   * crash, but stays in its group, because leaving would cost each of its records a delivery. Its pauses go on growing,
-   * because it may be retrying thousands of records.
+   * crash, but stays in its group, because on Kafka leaving costs each of its records a delivery. Its pauses go on
+   * growing, because it may be retrying thousands of records.
    * @param {Delivery} record
    * @param {Error} error
    */

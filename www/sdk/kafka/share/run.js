@@ -37,6 +37,8 @@ const ACCEPT = 1
 const RELEASE = 2
 const REJECT = 3
 const RENEW = 4
+/** A release that tabmq's brokers do not count as a delivery. Kafka gets a plain release. */
+const RELEASE_UNCOUNTED = 5
 const TYPES = { accept: ACCEPT, release: RELEASE, reject: REJECT, renew: RENEW }
 /** A hidden property that identifies a loop's message, also when the program passes a reactive proxy of it. */
 const RECEIPT = Symbol('receipt')
@@ -213,11 +215,10 @@ export class ShareRun {
     await this.#poll(reserve, reserve)
     if (this.#isStopping || this.#parts.consumer.maxRecords || this.#waiting.length <= free) return
     this.#releaseTimer = setTimeout(() => {
-      // Releasing a record raises its delivery count, so only records in their first delivery are released, and none
-      // while records fail.
+      // Kafka counts this as a delivery, so only records in their first one are released, and none while records fail.
       if (this.#retries.isFailing) return
       const isKept = (/** @type {Delivery} */ { deliveryCount, failed }) => deliveryCount > 1 || failed
-      for (const record of this.#waiting) if (!isKept(record)) this.#acknowledgeSoon(record, RELEASE)
+      for (const record of this.#waiting) if (!isKept(record)) this.#giveBack(record)
       this.#waiting = this.#waiting.filter(isKept)
     }, RESERVED_MS)
   }
@@ -252,7 +253,7 @@ export class ShareRun {
       }
     } finally {
       inBody?.(false)
-      for (const record of this.#unacknowledged.values()) this.#acknowledgeSoon(record, RELEASE)
+      for (const record of this.#unacknowledged.values()) this.#giveBack(record)
       this.#unacknowledged.clear()
     }
     if (this.#failure) throw this.#failure
@@ -271,6 +272,17 @@ export class ShareRun {
       throw new KafkaJSNonRetriableError('This is no message of the running loop, or it is acknowledged already')
     if (type !== 'renew') this.#unacknowledged.delete(message[RECEIPT])
     await this.#acknowledgeNow(record, TYPES[type], null)
+  }
+
+  /**
+   * Releases a record about which the program has not decided.
+   * @param {Delivery} record
+   * @param {unknown} [error]
+   */
+  #giveBack(record, error) {
+    // An external broker may count the delivery, and give the record up.
+    if (this.#parts.shared.watch) this.#host.finish(record.delivery, RELEASE_UNCOUNTED)
+    else this.#acknowledgeSoon(record, RELEASE_UNCOUNTED, error)
   }
 
   /**
@@ -342,7 +354,7 @@ export class ShareRun {
 
   #releaseWaiting() {
     for (const record of [...this.#waiting.splice(0), ...this.#retries.end()])
-      this.#acknowledgeSoon(record, RELEASE, record.failed?.error)
+      this.#giveBack(record, record.failed?.error)
   }
 
   /**
@@ -416,7 +428,6 @@ export class ShareRun {
         })
       } catch (error) {
         if (error instanceof RejectError) outcome ??= REJECT
-        if (this.#isStopping) outcome ??= RELEASE
         isRetried = outcome === undefined
         thrown = error
         this.#logHandlerError(record, error)
@@ -424,7 +435,8 @@ export class ShareRun {
 
       if (++untimed >= stride) recordTiming()
       if (!isRetried) this.#retries.settled()
-      if (isRetried) this.#retries.add(record, thrown)
+      if (isRetried && this.#isStopping) this.#giveBack(record, thrown)
+      else if (isRetried) this.#retries.add(record, thrown)
       else if (outcome) this.#acknowledgeSoon(record, outcome, thrown)
       else this.#accepts.add(delivery, now)
 
@@ -531,4 +543,5 @@ export class ShareRun {
  * @param {Delivery} record
  * @param {number} outcome
  */
-const mayGiveUp = ({ deliveryCount }, outcome) => outcome === REJECT || (outcome === RELEASE && deliveryCount > 1)
+const mayGiveUp = ({ deliveryCount }, outcome) =>
+  outcome === REJECT || ([RELEASE, RELEASE_UNCOUNTED].includes(outcome) && deliveryCount > 1)
