@@ -60,6 +60,8 @@ export const REGISTRY_LINK = Symbol.for('tabmq.registryLink')
 export const DEVTOOLS_LINK = Symbol.for('tabmq.devtoolsLink')
 /** The option of `createCluster` with which the command names the configs that come from its files. */
 export const NAMES_IN_FILES = Symbol.for('tabmq.namesInFiles')
+/** The option of `createCluster` that the command does its own checks and `--load` in, before topics and ACLs change. */
+export const PREPARE = Symbol.for('tabmq.prepare')
 /** The option of `createCluster` with which a migration opens a temporary cluster: see migrate/source/temporary-cluster.js. */
 export const TEMPORARY = Symbol.for('tabmq.temporary')
 /** The method of the queues with which the command imports `--definitions`. */

@@ -2,6 +2,7 @@
 import {
   NAMES_IN_FILES,
   GUARDS_PORTS,
+  PREPARE,
   SKIPS_AUTHORIZER,
   TEMPORARY,
   TabmqOptionError,
@@ -103,6 +104,7 @@ export function checkOptions(given, storage) {
     namesInFiles,
     skipsAuthorizer: Boolean(given[SKIPS_AUTHORIZER]),
     guardsPorts: given[GUARDS_PORTS],
+    prepare: given[PREPARE],
     temporary: given[TEMPORARY],
     topics,
     acls: startAcls(options.acls ?? []),

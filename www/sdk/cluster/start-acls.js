@@ -42,14 +42,15 @@ export function checkStartAcls(acls, stored = []) {
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {AclEntry[]} acls
  * @param {AbortSignal} [signal]
+ * @param {boolean} [validateOnly]
  */
-export async function ensureStartAcls(cluster, acls, signal) {
+export async function ensureStartAcls(cluster, acls, signal, validateOnly) {
   if (acls.length === 0) return
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin({ signal })
   try {
     const stored = await listAcls(admin)
     checkStartAcls(acls, stored)
-    await changeAcls(admin, { add: aclsWithout(acls, stored) })
+    if (!validateOnly) await changeAcls(admin, { add: aclsWithout(acls, stored) })
   } catch (error) {
     if (error?.type === 'SECURITY_DISABLED')
       throw new TabmqOptionError(

@@ -9,7 +9,7 @@ import {
   list,
   topicOf,
 } from '../base/index.js'
-import { askUntil, growthRefusal, sparingOutbox, unlessUnknown } from '../kafka/index.js'
+import { askUntil, checkTopics, growthRefusal, sparingOutbox, unlessUnknown } from '../kafka/index.js'
 
 /** @typedef {import('../index.js').TopicSpec} TopicSpec */
 /** @typedef {import('../kafka/index.js').Admin} Admin */
@@ -18,6 +18,8 @@ import { askUntil, growthRefusal, sparingOutbox, unlessUnknown } from '../kafka/
 /** How many partitions one CreateTopics request may create. */
 const PARTITIONS_MAX = 10000
 const TRIES_MAX = 50
+/** How long a broker may be behind the controller, in ms. */
+const STALE_MS = 30000
 /** The pause between two questions about a topic that is being created, in ms. */
 const PAUSE_MS = 2
 const SHORT_FORM =
@@ -71,24 +73,25 @@ export function checkStartTopics(topics, brokers = Infinity) {
 
 /**
  * Creates the topics that are missing, and gives the others the named configs and the partitions that they lack. It
- * checks all topics of a request before it changes any.
+ * checks all topics before it changes any.
  * @param {Tab | import('../index.js').Cluster} cluster
  * @param {TopicSpec[]} topics
  * @param {AbortSignal} [signal]
+ * @param {boolean} [validateOnly]
+ * @returns {Promise<void>}
  */
-export function ensureStartTopics(cluster, topics, signal) {
-  return inRequests(cluster, topics, async (admin, batch) => {
+export async function ensureStartTopics(cluster, topics, signal, validateOnly) {
+  if (!validateOnly && splitIntoRequests(topics).length > 1) await ensureStartTopics(cluster, topics, signal, true)
+  await inRequests(cluster, topics, async (admin, batch) => {
     const existing = new Map((await admin.fetchTopicMetadata()).topics.map((one) => [one.name, one.partitions]))
-    const missing = batch.filter(({ topic }) => !existing.has(topic))
-    if (missing.length > 0 && batch.length > 1)
-      await admin.createTopics({ topics: missing, validateOnly: true, signal })
-
-    const changes = batch.flatMap((spec) => {
+    const unmet = batch.flatMap((spec) => {
       const partitions = existing.get(spec.topic)
-      return partitions && !(IF_MISSING in spec) ? harmlessOf(admin, unmetOf(spec, partitions), partitions.length) : []
+      if (!partitions) return Promise.resolve(spec)
+      return IF_MISSING in spec ? [] : harmlessOf(admin, unmetOf(spec, partitions), partitions.length, validateOnly)
     })
-    for (const some of [await Promise.all(changes), missing])
-      if (some.length > 0) await admin.ensureTopics({ topics: some, signal })
+    const wanted = { topics: await Promise.all(unmet), signal }
+    if (unmet.length > 0)
+      await (validateOnly ? checkTopics(admin, { ...wanted, timeout: STALE_MS }) : admin.ensureTopics(wanted))
   })
 }
 
@@ -116,16 +119,18 @@ function unmetOf({ numPartitions = -1, replicationFactor = -1, replicaAssignment
  * @param {Admin} admin
  * @param {TopicSpec} unmet
  * @param {number} partitions those that the topic has
+ * @param {boolean} [isQuiet]
  * @returns {Promise<TopicSpec>}
  */
-async function harmlessOf(admin, unmet, partitions) {
+async function harmlessOf(admin, unmet, partitions, isQuiet) {
   const spec = { ...unmet, configEntries: await sparingOutbox(admin, unmet) }
   const { numPartitions = 0, replicaAssignment = [], ...rest } = spec
   const count = replicaAssignment.length || numPartitions
   const refusal = count > partitions && (await growthRefusal(admin, { ...spec, count }, { sparesRows: true }))
   if (!refusal) return spec
 
-  admin.logger().warn(`The option topics has added no partitions, because ${refusal}`, { topic: spec.topic })
+  if (!isQuiet)
+    admin.logger().warn(`The option topics has added no partitions, because ${refusal}`, { topic: spec.topic })
   return { ...rest, replicaAssignment: replicaAssignment.filter(({ partition }) => partition < partitions) }
 }
 
@@ -199,7 +204,7 @@ async function inRequests(cluster, topics, work) {
  * @param {Error & { topic?: string, type?: string, errors?: (Error & { topic?: string, type?: string })[] }} error
  */
 function refusalOf(error) {
-  const refused = error.errors?.[0] ?? error
+  const refused = error.errors?.find(({ type }) => type !== 'TOPIC_ALREADY_EXISTS') ?? error
   if (refused.topic) return new TabmqOptionError('topics', `${refused.topic}: ${refused.message}`)
   const isOfSpec = refused.type === 'INVALID_CONFIG' || refused instanceof TabmqOptionError
   return isOfSpec ? new TabmqOptionError('topics', refused.message) : error

@@ -35,3 +35,4 @@ export {
 export { BatchReader, decodeBatches, inspectBatch } from './batches.js'
 export { Kafka } from './kafka.js'
 export { clientOf, lend } from './worker-client.js'
+export { checkTopics } from './admin/ensure-topics.js'

@@ -82,8 +82,13 @@ async function open(options, signal) {
     const cluster = new ClusterTab(options.name, feed, ownership, key, options)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
     try {
-      await ensureStartAcls(cluster, options.acls, signal)
-      await ensureStartTopics(cluster, options.topics, signal)
+      const { acls, topics, prepare } = options
+      // Each step changes all or nothing, so only those after the first need a check.
+      if (prepare) await ensureStartAcls(cluster, acls, signal, true)
+      if (prepare || acls.length > 0) await ensureStartTopics(cluster, topics, signal, true)
+      await prepare?.(cluster)
+      await ensureStartAcls(cluster, acls, signal)
+      await ensureStartTopics(cluster, topics, signal)
     } catch (error) {
       await ownership.cluster?.undoSettings()
       throw error
@@ -93,6 +98,7 @@ async function open(options, signal) {
     if (options.storage === 'indexeddb') persistQuietly()
     return cluster
   } catch (error) {
+    ownership.folder?.discardIfNew()
     void transition('end', key, ownership.close())
     if (key !== undefined && !ownership.isNew) pointToSalvage(error, options)
     throw error

@@ -22,19 +22,56 @@ const PAUSE_MS = 10
  *   are behind the controller, in ms
  */
 export async function ensureTopics(admin, { topics, timeout, signal }) {
+  if (topics.length > 1) await checkTopics(admin, { topics, timeout, signal })
   // Other tabs may do the same at this moment, so the topics are created without asking first which exist.
-  if (await create(admin, topics, signal)) return
+  if (await create(admin, { topics, signal })) return
 
-  const deadline = performance.now() + timeout
   let areConfigured = false
+  await untilDone(timeout, async () => {
+    const toGrow = await topicsToGrow(admin, topics)
+    signal?.throwIfAborted()
+    if (!areConfigured) await configure(admin, topics)
+    areConfigured = true
+    if (toGrow.length > 0) await admin.createPartitions({ topicPartitions: toGrow })
+    return toGrow.length === 0
+  })
+}
+
+/**
+ * Rejects if `ensureTopics` would. Brokers carry out each topic of a request by itself.
+ * @type {typeof ensureTopics}
+ */
+export async function checkTopics(admin, { topics, timeout, signal }) {
+  // Brokers compare a name only with those that exist.
+  const names = new Map()
+  for (const { topic } of topics) {
+    const key = topic.replaceAll('.', '_')
+    const other = names.get(key) ?? topic
+    if (other !== topic) throw new TabmqOptionError('topic', `'${topic}' collides with '${other}'`)
+    names.set(key, topic)
+  }
+
+  if (await create(admin, { topics, signal, validateOnly: true })) return
+  await untilDone(timeout, async () => {
+    const listed = new Set(await admin.listTopics())
+    const existing = topics.filter(({ topic }) => listed.has(topic))
+    if (existing.length === 0) return true
+    await topicsToGrow(admin, existing)
+    await configure(admin, existing, true)
+    return true
+  })
+}
+
+/**
+ * Repeats a step until it resolves with true, also while a broker is behind the controller.
+ * @param {number} timeout
+ * @param {() => Promise<boolean>} step
+ */
+async function untilDone(timeout, step) {
+  const deadline = performance.now() + timeout
   for (;;) {
     try {
-      const toGrow = await topicsToGrow(admin, topics)
-      signal?.throwIfAborted()
-      if (!areConfigured) await configure(admin, topics)
-      areConfigured = true
-      if (toGrow.length === 0) return
-      await admin.createPartitions({ topicPartitions: toGrow })
+      if (await step()) return
     } catch (error) {
       if (!STALE_METADATA_ERRORS.includes(error.type) || performance.now() > deadline) throw error
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
@@ -45,12 +82,11 @@ export async function ensureTopics(admin, { topics, timeout, signal }) {
 /**
  * Like `createTopics`, but a topic that exists needs no permission to create it.
  * @param {Admin} admin
- * @param {TopicSpec[]} topics
- * @param {AbortSignal | undefined} signal
+ * @param {Parameters<Admin['createTopics']>[0]} request
  */
-async function create(admin, topics, signal) {
+async function create(admin, request) {
   try {
-    return await admin.createTopics({ topics, signal })
+    return await admin.createTopics(request)
   } catch (error) {
     if (!error.errors?.some(isDenial)) throw error
     const existing = new Set(await admin.listTopics())
@@ -60,7 +96,7 @@ async function create(admin, topics, signal) {
 }
 
 /**
- * The topics that need more partitions, according to one of the brokers.
+ * The topics that need more partitions, according to one of the brokers. Rejects if one can't get them.
  * @param {Admin} admin
  * @param {TopicSpec[]} topics
  */
@@ -78,6 +114,7 @@ async function topicsToGrow(admin, topics) {
     if (refusal) throw new TabmqOptionError(countOption(spec), refusal)
     toGrow.push(growth)
   }
+  if (toGrow.length > 0) await admin.createPartitions({ topicPartitions: toGrow, validateOnly: true })
   return toGrow
 }
 
@@ -99,12 +136,13 @@ async function afterMoves(admin, topic) {
  * @param {Admin} admin
  * @param {TopicSpec[]} topics
  */
-async function configure(admin, topics) {
+async function configure(admin, topics, validateOnly = false) {
   const specs = await Promise.all(topics.map(async (spec) => ({ spec, allowed: await sparingOutbox(admin, spec) })))
   const resources = specs.flatMap(({ spec, allowed }) =>
     allowed.length > 0 ? [{ type: TOPIC, name: spec.topic, configEntries: allowed }] : [],
   )
-  if (resources.length > 0) await admin.alterConfigs({ resources })
+  if (resources.length > 0) await admin.alterConfigs({ resources, validateOnly })
+  if (validateOnly) return
 
   // A refusal would lock an app out that makes this call before `upstream` at each start.
   for (const {

@@ -6,6 +6,7 @@ import {
   IF_MISSING,
   JOURNAL_TOPIC,
   NAMES_IN_FILES,
+  PREPARE,
   SKIPS_AUTHORIZER,
   QUEUE_LINK,
   hasAuthorizer,
@@ -26,6 +27,8 @@ import { readPlan } from './config-files.js'
 import { checkListenerConfigs, checkLogFolders, warnOfConflicts, warnOfSpareAddresses } from './conflicts.js'
 import { JournalCommand } from './journal.js'
 import { checkReplicas, loadOnce } from './load.js'
+import { checkPorts } from './port-check.js'
+import { checkDefinitions } from './definitions-check.js'
 import { checkProtection } from './protection.js'
 import { ALTERNATIVES, prepareVolumeFolder } from '../config/volume-folder.js'
 import {
@@ -215,19 +218,28 @@ function kafkaOptions() {
 }
 
 /**
- * Opens the ports for Kafka's clients.
- * @param {import('../../index.js').Cluster} cluster
+ * The options of `listen`.
  * @param {NonNullable<ReturnType<typeof kafkaOptions>>} options
- * @param {Pick<import('../ports/kafka/configured-listeners.js').Command, 'report' | 'opened'>} callbacks
+ * @param {Pick<import('../ports/kafka/configured-listeners.js').Command, 'report' | 'opened'>} [callbacks]
  */
-async function listen(cluster, { command, ...options }, callbacks) {
-  const addresses = await cluster.listen({
+function listenOptions({ command, ...options }, callbacks) {
+  return {
     ...options,
     host,
     users: security.users ?? plan?.users,
     tls: security.tls ?? plan?.tls,
     ...{ [FROM_COMMAND]: { ...command, ...callbacks } },
-  })
+  }
+}
+
+/**
+ * Opens the ports for Kafka's clients.
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {NonNullable<ReturnType<typeof kafkaOptions>>} options
+ * @param {Pick<import('../ports/kafka/configured-listeners.js').Command, 'report' | 'opened'>} callbacks
+ */
+async function listen(cluster, options, callbacks) {
+  const addresses = await cluster.listen(listenOptions(options, callbacks))
   warnOfSpareAddresses([options.advertise ?? []].flat(), cluster.brokers())
   return addresses
 }
@@ -248,14 +260,50 @@ async function runCluster() {
   const brokerCount = brokers === undefined ? plan?.count : number(brokers)
   const flagTopics = topicsOf([], values.topic)
   if (snapshot) checkReplicas(snapshot, flagTopics, { brokers: brokerCount ?? 1, folder: dataDir })
-  if (volumeFolder) prepareVolumeFolder(volumeFolder)
 
   const fileConfigs =
     kafkaSeriesOf(kafkaVersion.version) === '3.9' ? withTimestampLimits(plan?.configs ?? []) : plan?.configs
   const allConfigs = [...(fileConfigs ?? []), ...configFlags]
   const configs = unenforced ? withSubstituteAuthorizer(allConfigs) : Object.fromEntries(allConfigs)
   const skipsAuthorizer = Boolean(unenforced && flags.insecure)
+  if (dataDir)
+    await checkPorts(flags, {
+      dataDir,
+      brokers: brokerCount,
+      configs,
+      plan,
+      kafka: kafka && listenOptions(kafka),
+      queuePorts: portDecisions,
+      activemqAmqpPort: queuePorts.activemqAmqpPort,
+      registryPort,
+      controlPort,
+    })
+  if (volumeFolder) prepareVolumeFolder(volumeFolder)
+
+  const topics = topicsOf(plan?.topics, values.topic)
+  /** @type {Awaited<ReturnType<typeof loadOnce>> | null} */
+  let loaded = null
+  /**
+   * Checks what a running cluster must answer, and then makes the first change. Nothing after it should fail.
+   * @param {import('../../index.js').Cluster} cluster
+   */
+  async function prepare(cluster) {
+    /** @type {import('../../amqp/messages.js').Link} */
+    const link = Object(cluster)[QUEUE_LINK]
+    link.isSeparate = isSeparate
+    link.hasOpenJms = access.hasOpenJms
+    link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
+    if (isSeparate || hasLocalGuest || skipsAuthorizer) link.hideTopics?.([])
+
+    if (dataDir) {
+      await ensureStartTopics(cluster, plan?.alteredTopics ?? [], undefined, true)
+      await checkDefinitions(cluster, definitions, { snapshot, topics, rabbitmqVersion: rabbitmqVersion.version })
+    }
+    loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir }))
+  }
+
   const cluster = await createCluster({
+    ...{ [PREPARE]: prepare },
     brokers: brokerCount,
     profile: /** @type {any} */ (profile),
     kafkaVersion: kafkaVersion.version,
@@ -270,23 +318,14 @@ async function runCluster() {
     dataDir,
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
-  /** @type {import('../../amqp/messages.js').Link} */
-  const link = Object(cluster)[QUEUE_LINK]
-  undoSettings = link.undoSettings
+  undoSettings = Object(cluster)[QUEUE_LINK].undoSettings
   if (dataDir && plan) await ensureStartTopics(cluster, plan.alteredTopics)
   warnOfKeptSettings(cluster, configs, profile, Boolean(plan?.brokers.length))
   warnOfFewBrokers(cluster)
-  const topics = topicsOf(plan?.topics, values.topic)
 
-  const loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir }))
-  // The snapshot replaces the empty topics of the start.
+  // A snapshot brings its own configs.
   const afterLoad = () => ensureStartTopics(cluster, [...(plan?.alteredTopics ?? []), ...flagTopics])
   if (loaded) await afterLoad()
-
-  link.isSeparate = isSeparate
-  link.hasOpenJms = access.hasOpenJms
-  link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
-  if (isSeparate || hasLocalGuest || skipsAuthorizer) link.hideTopics?.([])
 
   const hasQueues =
     flagDefinitions.length > 0 ||

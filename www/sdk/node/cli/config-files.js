@@ -1,8 +1,6 @@
 // The flag `--config-file`: finds and reads its files, and makes the plan.
-import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { configRefusal, initSync } from '../../tabmq.js'
-import { WASM_NAME } from '../../platform/index.js'
+import { configRefusal } from '../../tabmq.js'
 import { overrideFilesOf, projectIn } from '../config/compose/project-files.js'
 import { withoutConfigComments } from '../config/config-file.js'
 import { configNamed, isHarmless } from '../config/config-names.js'
@@ -14,7 +12,7 @@ import { storedIn } from '../folder/read-folder.js'
 import { isLoopback } from '../ports/hosts.js'
 import { refuse } from '../../tools/index.js'
 import { number, printable } from './arguments.js'
-import { contentsOf } from './settings.js'
+import { contentsOf, loadConfigChecks } from './settings.js'
 
 /** A name or a value in a warning can be of any length. */
 const WARNING_LENGTH_MAX = 500
@@ -47,8 +45,7 @@ export function readPlan(flags, overrides) {
     // An override file with only comments is no server.properties, which would add a Kafka broker.
     .filter(({ path, text }, at) => at === 0 || !/\.ya?ml$/.test(path) || /^[ \t-]*[^\s#-]/m.test(text))
   const storedCount = flags['data-dir'] ? storedBrokers(flags['data-dir']) : undefined
-  // The brokers' own checks tell which configs they would refuse.
-  initSync({ module: readFileSync(new URL(WASM_NAME, import.meta.url)) })
+  loadConfigChecks()
 
   /** @type {Set<string>} */
   const warned = new Set()

@@ -50,7 +50,9 @@ export async function startQueues(cluster, definitions, { services, folder }) {
     isNew,
   )
   try {
-    for (const file of definitions) await load(queues, file)
+    for (const file of definitions)
+      for (const sentence of await load(queues, file))
+        console.error(`tabmq: warning: ${file.path}: ignored ${sentence}`)
   } finally {
     await restoreUsers()
   }
@@ -61,10 +63,12 @@ export async function startQueues(cluster, definitions, { services, folder }) {
 }
 
 /**
+ * Imports a file. Resolves with a sentence for each part that was left out, unless its `ignore` has got them.
  * @param {Queues} queues
  * @param {Definitions} definitions
+ * @returns {Promise<string[]>}
  */
-async function load(queues, { flag, path, text, ignore }) {
+export async function load(queues, { flag, path, text, ignore }) {
   /**
    * @param {unknown} reason
    * @param {number} exitCode
@@ -73,10 +77,10 @@ async function load(queues, { flag, path, text, ignore }) {
   const inner = /** @type {import('../../amqp/queues.js').Queues} */ (/** @type {unknown} */ (queues))
   const { status, body } = await inner[DEFINE_QUEUES](text).catch((error) => Promise.reject(failure(error.message, 2)))
   const { reason, ignored = [] } = /** @type {{ reason?: string, ignored?: string[] }} */ (JSON.parse(body || '{}'))
-  if (status === 400 && ignore) return ignore(String(reason))
-  if (status >= 300) throw failure(reason, status === 400 ? 2 : 1)
-  if (ignore && ignored.length > 0) return ignore(ignored.join('; '))
-  for (const sentence of ignored) console.error(`tabmq: warning: ${path}: ignored ${sentence}`)
+  if (status === 400 && ignore) ignore(String(reason))
+  else if (status >= 300) throw failure(reason, status === 400 ? 2 : 1)
+  else if (ignore && ignored.length > 0) ignore(ignored.join('; '))
+  return ignore ? [] : ignored
 }
 
 /**

@@ -1,5 +1,7 @@
 // The flags of `npx tabmq` that name files, configs and users.
-import { statSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
+import { initSync } from '../../tabmq.js'
+import { WASM_NAME } from '../../platform/index.js'
 import { NO_EXPIRY } from '../../cluster/index.js'
 import { refuse } from '../../tools/index.js'
 import { configNamed } from '../config/config-names.js'
@@ -130,3 +132,6 @@ export function securityOf({ user, 'tls-cert': cert, 'tls-key': key }) {
   if (cert === undefined || key === undefined) return { users }
   return { users, tls: { cert: contentsOf('--tls-cert', cert), key: contentsOf('--tls-key', key) } }
 }
+
+/** Loads the brokers' own checks, which know the names and values of configs. */
+export const loadConfigChecks = () => void initSync({ module: readFileSync(new URL(WASM_NAME, import.meta.url)) })

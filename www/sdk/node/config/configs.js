@@ -11,18 +11,11 @@ import { isIdleConfig } from './idle-configs.js'
  * @param {Record<string, string | null>} given
  */
 export function sortConfigs(given) {
-  const entries = Object.entries(given).map(([name, value]) => ({
-    // A misspelt config keeps its name, so that the broker's refusal quotes it as it was written.
-    name: isBrokerConfig(configNamed(name)) || isIdleConfig(configNamed(name)) ? configNamed(name) : name,
-    value,
-    idle: isForImage(name) ? name : isIdleConfig(configNamed(name)) && configNamed(name),
-  }))
+  const entries = namedEntries(given)
   const used = entries.filter(({ name }) => !FOR_LISTENERS.includes(name))
   const idle = used.flatMap(({ idle }) => idle || [])
   if (idle.length > 0)
     console.warn(`tabmq: these configs have no effect here: ${withShortList(idle.join(', '))}${hints(idle)}`)
-  const asObject = (/** @type {typeof entries} */ some) =>
-    Object.fromEntries(some.map(({ name, value }) => [name, value]))
   const forBrokers = asObject(used.filter(({ idle }) => !idle))
   // JavaScript's undefined is no class. The brokers refuse it, as they do for other configs.
   if (forBrokers[AUTHORIZER] && forBrokers[AUTHORIZER] !== 'undefined')
@@ -30,9 +23,29 @@ export function sortConfigs(given) {
   // A data folder may have the authorizer.
   if (forBrokers[AUTHORIZER] !== '')
     for (const { warning } of idleSuperUsers(forBrokers)) console.warn(`tabmq: ${warning}`)
-  const all = asObject(entries)
-  return { forBrokers, all: Object.defineProperty(all, UNENFORCED_RULES, { value: unenforcedIn([all]) }) }
+  return { forBrokers, all: listenerConfigs(given) }
 }
+
+/**
+ * Every config under Kafka's name, as the listeners read them.
+ * @param {Record<string, string | null>} given
+ */
+export function listenerConfigs(given) {
+  const all = asObject(namedEntries(given))
+  return Object.defineProperty(all, UNENFORCED_RULES, { value: unenforcedIn([all]) })
+}
+
+/** @param {Record<string, string | null>} given */
+const namedEntries = (given) =>
+  Object.entries(given).map(([name, value]) => ({
+    // A misspelt config keeps its name, so that the broker's refusal quotes it as it was written.
+    name: isBrokerConfig(configNamed(name)) || isIdleConfig(configNamed(name)) ? configNamed(name) : name,
+    value,
+    idle: isForImage(name) ? name : isIdleConfig(configNamed(name)) && configNamed(name),
+  }))
+
+/** @param {ReturnType<typeof namedEntries>} entries */
+const asObject = (entries) => Object.fromEntries(entries.map(({ name, value }) => [name, value]))
 
 /**
  * Returns advice for the warning, so that nobody believes that ignored configs protect the cluster or keep its data.

@@ -84,6 +84,7 @@ export class DataFolder {
   #closed
   #original
   #hasWarned = false
+  #isDiscarded = false
   #stalls = new StallDetector()
   /** @type {Map<number, import('./lease.js').Lease>} */
   #leases = new Map()
@@ -141,6 +142,7 @@ export class DataFolder {
       clearInterval(this.#generationTimer)
       this.#advanceGenerations()
       this.#restoreVersion()
+      if (this.#isDiscarded) this.#empty()
       release()
     })
   }
@@ -232,6 +234,19 @@ export class DataFolder {
       replaceFile(join(this.#path, FILE), this.#olderManifest)
     } catch {
       // This version opens the folder either way.
+    }
+  }
+
+  /** For a start that has failed. A folder that had no cluster has none again when it is closed. */
+  discardIfNew() {
+    this.#isDiscarded = this.catalog === null
+  }
+
+  #empty() {
+    try {
+      for (const path of this.#ownPaths()) this.#remove(path)
+    } catch {
+      // The start's own error matters more, and what is left has no records of its own.
     }
   }
 

@@ -21,6 +21,7 @@ import { listenersRule } from './kafka/listener-option.js'
 import { Listeners, rowOf } from './kafka/listeners.js'
 import { plannedListeners } from './kafka/planned-listeners.js'
 import { hasLogin, hasTls } from './kafka/protocols.js'
+import { kafkaPortsOf, probePorts, queuePortsOfService } from './probe.js'
 import { openRegistryPortInThread } from './registry/registry-thread.js'
 import { SECURITY_OPTIONS, checkSecurity } from '../security/index.js'
 
@@ -46,15 +47,12 @@ const OPTIONS = {
 }
 
 /**
- * Opens all ports, or none.
- * @param {import('../../net/listeners.js').ListenerBackend} backend
+ * Checks the options, and decides which listeners open. It opens nothing.
  * @param {any} givenOptions
+ * @param {{ config: Record<string, unknown>, ids: number[], hasAuthorizer?: boolean }} brokers
  */
-export async function listen(backend, givenOptions) {
-  const { port, host, advertise, listeners, origins, stompDialect, users, tls, registryPort, ...queueOptions } = check(
-    givenOptions,
-    OPTIONS,
-  )
+export function planListen(givenOptions, { config, ids, hasAuthorizer }) {
+  const { port, host, advertise, listeners, users, tls, ...others } = check(givenOptions, OPTIONS)
   const secured = checkSecurity({ users, tls })
   if (listeners && (port !== undefined || advertise !== undefined))
     throw new TabmqOptionError(
@@ -62,11 +60,24 @@ export async function listen(backend, givenOptions) {
       "can't be used with listeners: set it for each listener",
     )
 
-  const command = givenOptions[FROM_COMMAND]
-  const ids = backend.brokers().map(({ id }) => id)
-  const context = { host, ids, ...secured, command, hasAuthorizer: hasAuthorizer(backend.runningConfig()) }
-  const planned = plannedListeners(backend.config(), { ...context, listeners, port, advertise })
-  const open = planned.listeners.filter(({ isOpen = true }) => isOpen)
+  const context = { host, ids, ...secured, command: givenOptions[FROM_COMMAND], hasAuthorizer }
+  const planned = plannedListeners(config, { ...context, listeners, port, advertise })
+  return { others, secured, context, planned, open: planned.listeners.filter(({ isOpen = true }) => isOpen) }
+}
+
+/**
+ * Opens all ports, or none.
+ * @param {import('../../net/listeners.js').ListenerBackend} backend
+ * @param {any} givenOptions
+ */
+export async function listen(backend, givenOptions) {
+  const { others, secured, context, planned, open } = planListen(givenOptions, {
+    config: backend.config(),
+    ids: backend.brokers().map(({ id }) => id),
+    hasAuthorizer: hasAuthorizer(backend.runningConfig()),
+  })
+  const { origins, stompDialect, registryPort, ...queueOptions } = others
+  const { host, ids, command } = context
 
   const hasQueues = Object.values(queueOptions).some((option) => option !== undefined)
   if (origins.length > 0 && (queueOptions.stompWsPort ?? registryPort) === undefined)
@@ -75,6 +86,14 @@ export async function listen(backend, givenOptions) {
     warn('stompDialect has no effect without stompPort or stompWsPort')
   // The command opens further ports itself, and has checked them all.
   if (!command) checkProtection(planned.listeners, hasQueues || registryPort !== undefined ? {} : secured)
+
+  // The definitions are stored before the ports open.
+  if (queueOptions.definitions !== undefined)
+    await probePorts([
+      ...queuePortsOfService(queueOptions, host),
+      ...(registryPort === undefined ? [] : [{ host, port: registryPort, origin: { option: 'registryPort' } }]),
+      ...kafkaPortsOf(open, ids),
+    ])
 
   // This comes first, so that the thread of Kafka's ports starts while the queue server does.
   const listening = new Listeners(backend, open, context)

@@ -7,7 +7,7 @@ import { decodeText } from '../../../text.js'
 import { Security, checkSecurity } from '../../security/index.js'
 import { Download } from './download.js'
 
-const HOST = '127.0.0.1'
+export const CONTROL_HOST = '127.0.0.1'
 const JSON_BYTES_MAX = 1 << 16
 const CONNECTIONS_MAX = 1000
 
@@ -88,7 +88,7 @@ export async function openControlPort(routes, { port, admit, tls }) {
     server.maxConnections = CONNECTIONS_MAX
     return server
   })
-  return `${security.scheme('http')}://${hostInUrl(HOST, checked.tls, isLocalName)}:${await servers.open(HOST, port)}`
+  return `${security.scheme('http')}://${hostInUrl(CONTROL_HOST, checked.tls, isLocalName)}:${await servers.open(CONTROL_HOST, port)}`
 }
 
 /** @typedef {ReturnType<typeof import('./logins.js').controlLogins>} Admit */

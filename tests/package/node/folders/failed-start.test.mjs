@@ -1,0 +1,168 @@
+// A start that fails has changed nothing in its data folder, and neither has a refused `ensureTopics` or `listen`.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readdirSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { openQueues } from '../../../../dist/sdk/amqp.node.js'
+import { contentsOf, folderWith, scratch } from '../../../support/folders.mjs'
+import { defer, freePorts, open, sendTo, tabmq, until } from '../../../support/node.mjs'
+import { configsOf, entriesOf } from '../../../support/options.mjs'
+import { refusalOf } from '../cli/refusal.mjs'
+
+const ALONE = { brokers: 1, config: {} }
+const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+const CHANGES = ['--topic', 'orders:6:compact', '--topic', 'new', '--config', 'log.retention.hours=1']
+const ANY_ACL = { resourceType: 1, resourcePatternType: 1, operation: 1, permissionType: 1 }
+
+/** What a start may change. */
+async function stateOf(cluster) {
+  const admin = cluster.kafka().admin()
+  const { topics } = await admin.fetchTopicMetadata()
+  const described = topics.map(async ({ name, partitions }) => [
+    name,
+    [partitions.length, await configsOf(admin, name)],
+  ])
+  return { topics: Object.fromEntries(await Promise.all(described)), settings: cluster.settings }
+}
+
+/** A closed folder with a record in `orders`, and the check that it still is as it was. */
+async function stored(t, { config = {}, fill = () => {} } = {}) {
+  const dataDir = scratch(t)
+  const cluster = await open(t, { brokers: 1, config, dataDir })
+  await sendTo(cluster.kafka().producer(), 'orders', 'apples')
+  await fill(cluster)
+  const before = await stateOf(cluster)
+  await cluster.close()
+  async function assertUnchanged() {
+    const reopened = await open(t, { ...ALONE, dataDir })
+    assert.deepEqual(await stateOf(reopened), before)
+    return reopened
+  }
+  return { dataDir, assertUnchanged }
+}
+
+async function busyPort(t) {
+  const server = createServer().listen(0, '127.0.0.1')
+  defer(t, () => server.close())
+  await once(server, 'listening')
+  return server.address().port
+}
+
+async function snapshotWith(t, topic) {
+  const cluster = await open(t, ALONE)
+  await sendTo(cluster.kafka().producer(), topic, 'pears')
+  const path = join(scratch(t), 'snapshot.zip')
+  writeFileSync(path, await cluster.snapshot())
+  await cluster.close()
+  return path
+}
+
+const definitionsWith = (t, definitions) => join(folderWith(t, { 'definitions.json': definitions }), 'definitions.json')
+const queueIn = (vhost) => ({ queues: [{ name: 'mails', vhost, durable: true }] })
+
+test("a port that can't be opened leaves each byte of the folder as it was", async (t) => {
+  const { dataDir } = await stored(t)
+  const before = contentsOf(dataDir)
+  const busy = String(await busyPort(t))
+  const twice = String(await freePorts(1))
+
+  for (const [exitCode, message, ...flags] of [
+    [1, /is in use.*\(--port\)/, '--port', busy],
+    [1, /is in use.*\(--listener\)/, '--listener', `PLAINTEXT://127.0.0.1:${busy}`],
+    ...['amqp', 'management', 'registry', 'control'].map((kind) => {
+      const flag = `--${kind}-port`
+      return [1, new RegExp(`is in use.*\\(${flag}\\)`), '--port', '0', flag, busy]
+    }),
+    [1, /is in use.*\(--stomp-port\)/, '--port', twice, '--stomp-port', twice],
+    [2, /--port/, '--port', '70000'],
+  ]) {
+    assert.match(await refusalOf(t, exitCode, '--data-dir', dataDir, ...CHANGES, ...flags), message)
+    assert.deepEqual(contentsOf(dataDir), before, flags.join(' '))
+  }
+})
+
+test('a refused snapshot, topic or file of definitions leaves topics and settings as they were', async (t) => {
+  const { dataDir, assertUnchanged } = await stored(t)
+  const good = ['--load', await snapshotWith(t, 'invoices')]
+
+  for (const [message, ...flags] of [
+    [/--load: .* already has these topics: orders/, '--load', await snapshotWith(t, 'orders')],
+    [/--definitions: .*missing/, ...good, '--amqp-port', '0', '--definitions', definitionsWith(t, queueIn('missing'))],
+    [/--topic: .*collides/, ...good, '--topic', 'a.b', '--topic', 'a_b'],
+  ])
+    assert.match(await refusalOf(t, 2, '--data-dir', dataDir, '--port', '0', ...CHANGES, ...flags), message)
+  await assertUnchanged()
+})
+
+test('definitions may refer to what the folder has', async (t) => {
+  const fill = async (cluster) => (await openQueues(cluster)).api('PUT', '/api/vhosts/shop')
+  const { dataDir } = await stored(t, { fill })
+  const flags = [
+    '--port',
+    '0',
+    '--amqp-port',
+    '0',
+    '--profile',
+    'lab',
+    '--definitions',
+    definitionsWith(t, queueIn('shop')),
+  ]
+
+  const { child, printed } = tabmq(t, '--data-dir', dataDir, ...flags)
+  await until('it is ready or has ended', () => /^ready$/m.test(printed.out) || child.exitCode !== null)
+  assert.deepEqual([child.exitCode, printed.err], [null, ''])
+})
+
+test('a new folder stays empty, so that the next start may choose its brokers', async (t) => {
+  const dataDir = scratch(t)
+  const flags = ['--port', '0', '--amqp-port', '0', '--definitions', definitionsWith(t, '{')]
+  await refusalOf(t, 2, '--data-dir', dataDir, ...flags)
+  assert.deepEqual(readdirSync(dataDir), [])
+
+  for (const options of [{ topics: ['a.b', 'a_b'] }, { config: { 'num.partitions': 'many' } }])
+    await assert.rejects(open(t, { ...ALONE, dataDir, ...options }), /collides|num\.partitions/)
+  assert.equal((await open(t, { brokers: 2, config: {}, dataDir })).brokers().length, 2)
+})
+
+test('a refused topic of createCluster stores none of its ACLs', async (t) => {
+  const { dataDir, assertUnchanged } = await stored(t, { config: AUTHORIZER })
+  const acl = { resourceType: 2, resourceName: 'orders', resourcePatternType: 3, operation: 3, permissionType: 3 }
+  const acls = [{ ...acl, principal: 'User:ann', host: '*' }]
+
+  const topics = ['orders:6:compact', 'a.b', 'a_b']
+  await assert.rejects(open(t, { ...ALONE, dataDir, acls, topics }), { option: 'topics', message: /collides/ })
+  assert.deepEqual((await (await assertUnchanged()).kafka().admin().describeAcls(ANY_ACL)).resources, [])
+})
+
+test('ensureTopics changes nothing if one topic is impossible', async (t) => {
+  const cluster = await open(t, { ...ALONE, topics: ['orders', 'wide:3'] })
+  const admin = cluster.kafka().admin()
+  const before = await stateOf(cluster)
+  const configEntries = entriesOf({ 'retention.ms': 1000 })
+  const onMissingBroker = [0, 1].map((partition) => ({ partition, replicas: [partition * 8 + 1] }))
+
+  for (const impossible of [
+    { topic: 'wide', numPartitions: 2 },
+    { topic: 'wide', configEntries: entriesOf({ 'retention.ms': 'soon' }) },
+    { topic: 'other', replicationFactor: 2 },
+    { topic: 'is_new' },
+  ]) {
+    const topics = [{ topic: 'is.new' }, { topic: 'orders', numPartitions: 2, configEntries }, impossible]
+    await assert.rejects(admin.ensureTopics({ topics }))
+    assert.deepEqual(await stateOf(cluster), before, JSON.stringify(impossible))
+  }
+
+  const topics = [{ topic: 'orders', configEntries, replicaAssignment: onMissingBroker }]
+  await assert.rejects(admin.ensureTopics({ topics }), { type: 'INVALID_REPLICA_ASSIGNMENT' })
+  assert.deepEqual(await stateOf(cluster), before)
+})
+
+test('listen imports no definitions if a port is in use', async (t) => {
+  const cluster = await open(t, ALONE)
+  const busy = await busyPort(t)
+  for (const option of ['port', 'amqpPort', 'registryPort'])
+    await assert.rejects(cluster.listen({ definitions: queueIn('/'), [option]: busy }), { name: 'TabmqListenError' })
+  assert.deepEqual((await (await openQueues(cluster)).api('GET', '/api/definitions')).body.queues, [])
+})
