@@ -3,6 +3,17 @@
 
 /** @typedef {import('../events.js').Coded} Coded */
 
+/** The most characters of an error's message, and how many of each end stay of a longer one. */
+const MESSAGE_MAX = 2000
+const END_LENGTH = 300
+
+/**
+ * Cuts the middle out of a text that quotes a huge input. Its ends say what is wrong.
+ * @param {string} text
+ */
+export const shortened = (text) =>
+  text?.length > MESSAGE_MAX ? `${text.slice(0, END_LENGTH)}…${text.slice(-END_LENGTH)}`.toWellFormed() : text
+
 /**
  * @param {string} code stable, unlike the sentence
  * @param {string} template the English sentence, with a `{name}` for each value
@@ -10,10 +21,10 @@
  * @returns {Coded}
  */
 export function coded(code, template, { cause, ...given } = {}) {
-  const values = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]))
+  const values = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, shortened(String(value))]))
   const inner = cause === undefined ? undefined : codedOf(cause)
   const text = template.replace(/\{(\w+)\}/g, (_, name) => (name === 'cause' ? String(inner?.text) : values[name]))
-  return { code, values, text, ...(inner && { cause: inner }) }
+  return { code, values, text: shortened(text), ...(inner && { cause: inner }) }
 }
 
 /**
@@ -29,7 +40,7 @@ export const isCoded = (value) => typeof Object(value).text === 'string' && type
 export function codedOf(reason) {
   if (isCoded(reason)) return reason
   const error = /** @type {{ coded?: Coded, message?: string } | undefined} */ (reason)
-  return error?.coded ?? { code: 'other', values: {}, text: String(error?.message ?? reason) }
+  return error?.coded ?? { code: 'other', values: {}, text: shortened(String(error?.message ?? reason)) }
 }
 
 /**

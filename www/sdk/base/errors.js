@@ -1,12 +1,14 @@
 // Errors with kafkajs's names and fields, so that programs which distinguish them work unchanged.
-import { coded, codedOf, isCoded } from './coded.js'
+import { coded, codedOf, isCoded, shortened } from './coded.js'
 
 /** @typedef {import('./coded.js').Coded} Coded */
 
 export class KafkaJSError extends Error {
   /** @param {string | Coded} message @param {{ retriable?: boolean, cause?: unknown }} [options] */
   constructor(message, { retriable = true, cause } = {}) {
-    super(isCoded(message) ? message.text : message, cause === undefined ? undefined : { cause })
+    const text = isCoded(message) ? message.text : message
+    // A handler's own reason stays as it is.
+    super(REJECTS in new.target.prototype ? text : shortened(text), cause === undefined ? undefined : { cause })
     // The constructor's own name would not do, because minifiers change it.
     this.name = Object.keys(CLASSES).find((name) => CLASSES[name] === this.constructor) ?? this.constructor.name
     this.retriable = retriable
@@ -36,7 +38,7 @@ export class KafkaJSProtocolError extends KafkaJSError {
     this.coded = error.coded ?? {
       code: error.type,
       values: error.topic ? { topic: error.topic } : {},
-      text: error.message,
+      text: this.message,
     }
   }
 }

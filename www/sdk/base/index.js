@@ -25,7 +25,7 @@ export {
   rabbitmqVersion,
 } from './broker-versions.js'
 export { asBytes, tagOf } from './bytes.js'
-export { because, coded, codedOf, isOfStorage } from './coded.js'
+export { because, coded, codedOf, isOfStorage, shortened } from './coded.js'
 export { NewerStateError, parseCommitMetadata } from './commit-metadata.js'
 export {
   AclOperationTypes,
@@ -127,7 +127,7 @@ export { setTimeLimit } from './time-limit.js'
 export { stompFrameLength } from './stomp-frame.js'
 export { staggered, timeSlice } from './time-slice.js'
 export { breaks } from './time-slicing.js'
-export { checkTopicSpec, replicasOf } from './topic-spec.js'
+export { checkTopicSpec, configText, replicasOf } from './topic-spec.js'
 export { TurnCounter } from './turn-counter.js'
 export { Value } from './value.js'
 export {

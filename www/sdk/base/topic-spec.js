@@ -24,13 +24,24 @@ export function checkTopicSpec(given) {
       const { name, value } = withOnly(entry, ['name', 'value'])
       if (value === undefined || value === null)
         throw new TabmqOptionError('value', `of the config '${name}' is missing`)
-      return { name, value: String(value) }
+      return { name, value: configText(value, 'value') }
     }),
     replicaAssignment: replicaAssignment.map((entry) => {
       const { partition, replicas } = withOnly(entry, ['partition', 'replicas'])
       return { partition: partitionOf(partition), replicas: replicasOf(replicas, 'replicaAssignment') }
     }),
   }
+}
+
+/**
+ * A config's value as brokers get it.
+ * @param {unknown} value
+ * @param {string} option
+ */
+export function configText(value, option) {
+  if (Array.isArray(value) && value.some(Array.isArray))
+    throw new TabmqOptionError(option, 'a list as the value of a config must not contain lists')
+  return String(value)
 }
 
 /**

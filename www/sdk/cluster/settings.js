@@ -8,6 +8,7 @@ import {
   TabmqOptionError,
   TabmqStartError,
   coded,
+  configText,
   entriesOf,
   kafkaSeriesOf,
   rabbitmqSeriesOf,
@@ -171,7 +172,10 @@ export function checkConfigs(config) {
  * @returns {RequestedSettings['config']}
  */
 export function configTexts(config) {
-  const entries = entriesOf(config, 'config').map(([name, value]) => [name, value === null ? null : String(value)])
+  const entries = entriesOf(config, 'config').map(([name, value]) => [
+    name,
+    value === null ? null : configText(value, 'config'),
+  ])
   if (entries.flat().join('').length > CONFIG_CHARACTERS_MAX)
     throw new TabmqOptionError('config', 'must have at most 1,000,000 characters in all')
   return Object.fromEntries(entries)

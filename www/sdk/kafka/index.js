@@ -8,6 +8,7 @@ export {
   askAllUntil,
   askUntil,
   authorizedOperations,
+  checkTopics,
   growthRefusal,
   hasRows,
   listAcls,
@@ -35,4 +36,3 @@ export {
 export { BatchReader, decodeBatches, inspectBatch } from './batches.js'
 export { Kafka } from './kafka.js'
 export { clientOf, lend } from './worker-client.js'
-export { checkTopics } from './admin/ensure-topics.js'

@@ -1,4 +1,5 @@
 // The errors that end `npx tabmq`, or one of its commands.
+import { shortened } from '../base/index.js'
 
 /** An error that ends the command with its message, and without a stack. */
 export class CommandError extends Error {
@@ -7,7 +8,7 @@ export class CommandError extends Error {
    * @param {number} exitCode
    */
   constructor(sentence, exitCode) {
-    super(sentence)
+    super(shortened(sentence))
     this.exitCode = exitCode
   }
 }

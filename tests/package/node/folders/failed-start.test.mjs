@@ -70,7 +70,7 @@ test("a port that can't be opened leaves each byte of the folder as it was", asy
 
   for (const [exitCode, message, ...flags] of [
     [1, /is in use.*\(--port\)/, '--port', busy],
-    [1, /is in use.*\(--listener\)/, '--listener', `PLAINTEXT://127.0.0.1:${busy}`],
+    [1, /is in use.*\(--listener\)/, '--listener', `PLAINTEXT:${busy}`],
     ...['amqp', 'management', 'registry', 'control'].map((kind) => {
       const flag = `--${kind}-port`
       return [1, new RegExp(`is in use.*\\(${flag}\\)`), '--port', '0', flag, busy]
@@ -150,7 +150,7 @@ test('ensureTopics changes nothing if one topic is impossible', async (t) => {
     { topic: 'is_new' },
   ]) {
     const topics = [{ topic: 'is.new' }, { topic: 'orders', numPartitions: 2, configEntries }, impossible]
-    await assert.rejects(admin.ensureTopics({ topics }))
+    await assert.rejects(admin.ensureTopics({ topics }), /can't remove|retention\.ms|replication factor|collides/i)
     assert.deepEqual(await stateOf(cluster), before, JSON.stringify(impossible))
   }
 

@@ -12,6 +12,7 @@ import {
   TabmqOptionError,
   abortSignal,
   aclFilterOf,
+  configText,
   aclOf,
   idlePrincipal,
   anything,
@@ -536,7 +537,7 @@ export class Admin {
         entriesWith(configEntries, 'configEntries', ['name', 'value']).map(({ name, value }) => {
           if (value === undefined)
             throw new TabmqOptionError('value', `of the config '${name}' is missing. To remove the config, pass null`)
-          return [name, value === null ? undefined : String(value)]
+          return [name, value === null ? undefined : configText(value, 'value')]
         }),
       ]),
     })
@@ -814,15 +815,19 @@ const entriesWith = (entries, option, names, passedOn) =>
 const offsetEntriesOf = (partitions) =>
   entriesWith(partitions, 'partitions', ['partition', 'offset'], OFFSET_RESULT_FIELDS)
 
+/** No request has as many levels of lists and objects. */
+const DEPTH_MAX = 100
+
 /**
  * Throws if a list in an argument, at any depth, is too long for a request.
  * @param {unknown} value
  * @param {string} option
  */
-function checkLengths(value, option) {
+function checkLengths(value, option, depth = 0) {
   if (value === null || typeof value !== 'object') return
+  if (depth === DEPTH_MAX) throw new TabmqOptionError(option, `contains itself, or has more than ${DEPTH_MAX} levels`)
   if (Array.isArray(value)) checkLength(value.length, option)
-  for (const part of Object.values(value)) checkLengths(part, option)
+  for (const part of Object.values(value)) checkLengths(part, option, depth + 1)
 }
 
 /**

@@ -18,3 +18,4 @@ export {
   topicConfigs,
   unlessUnknown,
 } from './topic-roles.js'
+export { checkTopics } from './ensure-topics.js'

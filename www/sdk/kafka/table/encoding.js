@@ -6,6 +6,8 @@ import { TabmqOptionError, asBytes, isDate, messageOf, tagOf } from '../../base/
 
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const LONE_SURROGATE = /\p{Surrogate}/u
+/** The most levels of objects and arrays in a row. Some thousands overflow the stack. */
+const DEPTH_MAX = 1000
 
 /**
  * A record's key as the key of a row. If it is not UTF-8, each byte above 127 becomes a lone surrogate, as with
@@ -72,7 +74,7 @@ export function encoded(decode, value) {
 /** @param {unknown} value */
 function jsonOf(value) {
   try {
-    const json = JSON.stringify(value, refuseLoss)
+    const json = JSON.stringify(value, strictReplacer())
     if (json === undefined || json === 'null') throw new Error('its toJSON returns nothing')
     return json
   } catch (error) {
@@ -81,15 +83,21 @@ function jsonOf(value) {
 }
 
 /**
- * A replacer that throws for what JSON would silently turn into null or `{}`, or leave out, such as NaN or a Map.
- * @this {Record<string, unknown>} the object or array that has the part
- * @param {string} name
- * @param {unknown} part the result of its `toJSON`, if it has one
+ * Returns a replacer that throws for what JSON would turn into null or `{}`, or leave out, such as NaN or a Map.
+ * @returns {(this: Record<string, unknown>, name: string, part: unknown) => unknown} `this` is the object or array that
+ *   has the part, and `part` the result of its `toJSON`, if it has one
  */
-function refuseLoss(name, part) {
-  const loss = lossOf(this[name], part, Array.isArray(this))
-  if (loss) throw new Error(`${name ? `'${name}'` : 'it'} is ${loss}`)
-  return part
+function strictReplacer() {
+  /** @type {unknown[]} */
+  const ancestors = []
+  return function (name, part) {
+    const loss = lossOf(this[name], part, Array.isArray(this))
+    if (loss) throw new Error(`${name ? `'${name}'` : 'it'} is ${loss}`)
+    if (typeof part !== 'object' || part === null) return part
+    ancestors.length = ancestors.lastIndexOf(this) + 1
+    if (ancestors.push(part) > DEPTH_MAX) throw new Error(`it has more than ${DEPTH_MAX} levels`)
+    return part
+  }
 }
 
 /**

@@ -3,7 +3,7 @@ import { createServer } from 'node:net'
 import { printable } from './arguments.js'
 import { JMS_PORTS, accessTo } from '../access.js'
 import { Servers } from '../ports/bind.js'
-import { MANAGEMENT_HOST } from '../ports/queues/management-port.js'
+import { MANAGEMENT_HOST } from '../ports/hosts.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
 /** @typedef {import('../ports/queues/queue-ports.js').Service} Ports */

@@ -8,6 +8,8 @@ import { inUrl } from '../../base/index.js'
 const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
 /** With these, a server listens on all addresses of the machine. */
 export const EVERYWHERE = ['0.0.0.0', '::']
+/** The management port is on loopback, whatever host the others have. */
+export const MANAGEMENT_HOST = '127.0.0.1'
 /** The names by which a container reaches the machine that runs it. */
 export const CONTAINER_HOSTS = ['host.docker.internal', 'host.containers.internal']
 

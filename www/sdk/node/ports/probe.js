@@ -3,8 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { PORT_MAX, TabmqListenError, TabmqOptionError } from '../../base/index.js'
 import { checkUnused } from './bind.js'
-import { MANAGEMENT_HOST } from './queues/management-port.js'
-import { PORT_NAMES } from './queues/queue-ports.js'
+import { MANAGEMENT_HOST } from './hosts.js'
 
 /**
  * A port, in the order in which the start opens them. `origin` is added to its error.
@@ -49,10 +48,8 @@ export const kafkaPortsOf = (listeners, ids) =>
  * @returns {Wanted[]}
  */
 export const queuePortsOfService = (ports, host, service) =>
-  PORT_NAMES.flatMap((name) => {
-    const port = ports[`${name}Port`]
-    const origin = { option: `${name}Port`, ...(service !== undefined && { service }) }
-    return port === undefined
-      ? []
-      : { host: name === 'management' ? MANAGEMENT_HOST : (ports.host ?? host), port, origin }
+  Object.entries(ports).flatMap(([option, port]) => {
+    if (!option.endsWith('Port') || typeof port !== 'number') return []
+    const origin = { option, ...(service !== undefined && { service }) }
+    return { host: option === 'managementPort' ? MANAGEMENT_HOST : (ports.host ?? host), port, origin }
   })

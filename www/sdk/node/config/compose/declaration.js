@@ -68,7 +68,8 @@ export function declarationOf(service, folder, variables) {
    * @returns {unknown}
    */
   function interpolated(value, depth) {
-    if (++count > VALUES_MAX || depth > DEPTH_MAX) throw new Error('a service is too large, or contains itself')
+    if (++count > VALUES_MAX || depth > DEPTH_MAX)
+      throw new Error(`a service contains itself, or has more than ${VALUES_MAX} values or ${DEPTH_MAX} levels`)
     if (Array.isArray(value)) return value.map((item) => interpolated(item, depth + 1))
     if (isMapping(value))
       return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, interpolated(item, depth + 1)]))

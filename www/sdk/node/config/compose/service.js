@@ -6,7 +6,7 @@ import { readDockerfile } from './dockerfile.js'
 import { parseEnvFile, parseRawEnvFile } from './env-file.js'
 import { ContainerFiles } from './mounts.js'
 import { publishedPorts } from './ports.js'
-import { emptyScript } from './shell.js'
+import { DEPTH_MAX, emptyScript } from './shell.js'
 import { restrictsMoreThan, scriptOf, settlesAccess, wordsOf } from './start.js'
 import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
 import { withoutCommentLines, withoutEnvComments, withoutShellComments } from '../comments.js'
@@ -153,7 +153,9 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
   const buildScript = readScript((built?.runs ?? []).map((text) => ({ words: ['sh', '-c', text], env, folder })))
   const isCut = Boolean(mainScript.isCut || hookScript.isCut)
   if (isCut) {
-    warnings.push(`${name} runs too many commands, so only the first ones are read`)
+    warnings.push(
+      `${name} runs too many commands, or nests them more than ${DEPTH_MAX} levels deep, so only the first ones are read`,
+    )
     doubts.push('it runs too many commands to read them all')
   }
 

@@ -32,7 +32,7 @@ export { UNKNOWN }
 const BUDGET = 5_000_000
 const COMMAND_COST = 200
 const WORD_COST = 20
-const DEPTH_MAX = 50
+export const DEPTH_MAX = 50
 
 const EXPANSION = String.raw`${SUBSTITUTION}|${BRACED}|\$(?:\d|[@*#?]|\w+)`
 const PART = new RegExp(String.raw`${QUOTED}|\\.|\$'[^']*'|${EXPANSION}|[^'"\\$\x60]+|.`, 'gs')

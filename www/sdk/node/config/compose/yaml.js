@@ -1,10 +1,12 @@
 // YAML as Compose reads it. Every scalar is a text, or null.
-import { LineCounter, Scalar, isAlias, isNode, isScalar, parseAllDocuments, visit } from 'yaml'
+import { LineCounter, Scalar, isAlias, isCollection, isNode, isScalar, parseAllDocuments, visit } from 'yaml'
 
 /** Ends a key whose value has the tag `!override` or `!reset`, and so replaces that of an earlier file. */
 export const REPLACES = '\0'
 const ALIASES_MAX = 10_000
 const DOCUMENTS_MAX = 100
+const DEPTH_MAX = 100
+const TOO_DEEP = `is nested more than ${DEPTH_MAX} levels deep`
 const KNOWN_TAG = /^(!|!reset|!override|tag:yaml\.org,2002:(str|int|float|bool|null|map|seq|merge|binary|timestamp))$/
 
 /** @typedef {Record<string, unknown>} Mapping */
@@ -56,6 +58,7 @@ export function parseYaml(text, warn) {
   const [error] = documents.flatMap(({ errors }) => errors)
   if (error) {
     const { line } = lineCounter.linePos(error.pos[0])
+    if (error.code === 'RESOURCE_EXHAUSTION') throw new Error(`line ${line} ${TOO_DEEP}`)
     const hasOddSpace = /[\t\u00a0]/.test(text.split('\n')[line - 1] ?? '')
     throw new Error(`line ${line} is not YAML${hasOddSpace ? '. It has a tab or a non-breaking space' : ''}`)
   }
@@ -93,8 +96,9 @@ function valueOf(document, lineCounter, warn) {
    */
   const tags = new Map()
   visit(document, {
-    Node(key, node) {
+    Node(key, node, path) {
       const line = () => `line ${lineCounter.linePos(node.range?.[0] ?? 0).line}`
+      if (isCollection(node) && path.filter(isCollection).length >= DEPTH_MAX) throw new Error(`${line()} ${TOO_DEEP}`)
       if (isAlias(node) && !anchors.has(node.source))
         throw new Error(`${line()} has an alias without an anchor. Quote a value that begins with *`)
       if (node.tag && !KNOWN_TAG.test(node.tag))
@@ -117,6 +121,6 @@ function valueOf(document, lineCounter, warn) {
   try {
     return document.toJS({ maxAliasCount: ALIASES_MAX })
   } catch (error) {
-    throw error instanceof RangeError ? new Error('a mapping merges itself, or is nested too deeply') : error
+    throw error instanceof RangeError ? new Error(`a mapping merges itself, or ${TOO_DEEP}`) : error
   }
 }

@@ -11,6 +11,9 @@ import { XmlDeclaration, XmlDocumentType, XmlElement, XmlText, parseXml } from '
  * @property {string} text
  */
 
+const DEPTH_MAX = 100
+const TOO_DEEP = `its elements are nested more than ${DEPTH_MAX} levels deep`
+
 /** A file without any of these, such as jetty.xml, does not configure the broker. */
 const BROKER_TAGS =
   /^(broker|core|transportConnectors?|acceptors?|plugins|authenticationUser|security-(enabled|settings?)|shiroPlugin)$|AuthenticationPlugin$|[aA]uthorization(Plugin|Map|Entry)$/
@@ -47,8 +50,9 @@ export function xmlOf(service) {
         paths.some((other) => isTarget(other, href, path)),
       )
     } catch (error) {
-      // The parser's message quotes the file, which has passwords.
-      const cause = error.name === 'XmlError' ? `line ${error.line} is not well-formed XML` : error.message
+      // The parser's message quotes the file, which has passwords. Its recursion has no limit but the stack.
+      const message = error instanceof RangeError ? TOO_DEEP : error.message
+      const cause = error.name === 'XmlError' ? `line ${error.line} is not well-formed XML` : message
       const isRuled = mayHaveRules(service, path)
       failures.push(`its mounted ${path} can't be read (${cause})${isRuled ? ' and may have access rules' : ''}`)
       if (isRuled) unreadRules ??= failures.at(-1)
@@ -110,12 +114,13 @@ function brokerElements(text, isRead) {
  * @param {import('@rgrove/parse-xml').XmlDocument | XmlElement} parent
  * @param {Element[]} found gets the elements
  */
-function elementsBelow(parent, found) {
+function elementsBelow(parent, found, depth = 1) {
   for (const child of parent.children) {
     if (!(child instanceof XmlElement)) continue
+    if (depth > DEPTH_MAX) throw new Error(TOO_DEEP)
     const text = child.children.map((node) => (node instanceof XmlText ? node.text : '')).join('')
     found.push({ tag: child.name.slice(child.name.indexOf(':') + 1), attributes: child.attributes, text })
-    elementsBelow(child, found)
+    elementsBelow(child, found, depth + 1)
   }
   return found
 }

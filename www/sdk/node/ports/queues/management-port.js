@@ -4,13 +4,10 @@
 // on loopback, a request must name this machine as its host, and it must not come from another origin's page.
 import { availableParallelism, totalmem } from 'node:os'
 import { Servers } from '../bind.js'
-import { isLocalName, nameIn } from '../hosts.js'
+import { MANAGEMENT_HOST, isLocalName, nameIn } from '../hosts.js'
 import { bodyOf, limitedServer, loginOf } from '../http.js'
 import { Inspector, plainText } from '../page/inspector.js'
 import { decodeText } from '../../../text.js'
-
-/** The port is on loopback, whatever host the others have. */
-export const MANAGEMENT_HOST = '127.0.0.1'
 
 const API_POINTER =
   'This is the RabbitMQ-compatible management API of tabmq. Begin with /api/overview. Unless you have set users, log in as guest with the password guest.'

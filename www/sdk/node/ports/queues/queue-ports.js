@@ -3,9 +3,9 @@
 import { X509Certificate } from 'node:crypto'
 import { addressOf } from '../../../base/index.js'
 import { ClientPort } from './client-port.js'
-import { EVERYWHERE, isLocalName } from '../hosts.js'
+import { EVERYWHERE, MANAGEMENT_HOST, isLocalName } from '../hosts.js'
 import { hostInUrl } from '../kafka/index.js'
-import { MANAGEMENT_HOST, ManagementPort } from './management-port.js'
+import { ManagementPort } from './management-port.js'
 import { Security, checkSecurity } from '../../security/index.js'
 import { StompWsPort } from './stomp-ws-port.js'
 
