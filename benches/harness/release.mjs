@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { job } from './job.mjs'
 import { fromRoot } from './tools.mjs'
 
-/** The commit of 0.8.0. */
-const RELEASE = '778bca7c'
+/** The commit of 0.9.0. */
+const RELEASE = '9ff9baa2'
 
 /** The folder of `--baseline`, or else that of the release, which is built on first use. */
 export function baselineBuild() {

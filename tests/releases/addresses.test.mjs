@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../support/page.mjs'
-import { RELEASES } from '../support/releases.mjs'
+import { RELEASES, since } from '../support/releases.mjs'
 
 const linkOf = (path) => readFile(new URL(path, import.meta.url), 'utf8')
 
@@ -17,6 +17,9 @@ async function linksOf(releases) {
   const rows = releases.map(async (release) => [
     [await linkOf(`${release}/files/lesson.link`), '#/lessons/own', 'h1:has-text("Mine")'],
     [await linkOf(`${release}/files/script.link`), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
+    ...(since('9ff9baa2').includes(release)
+      ? [[await linkOf(`${release}/files/script.runs.link`), '#/lab?', '[data-compare=commands] tbody tr']]
+      : []),
   ])
   return (await Promise.all(rows)).flat()
 }

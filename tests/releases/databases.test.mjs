@@ -15,6 +15,8 @@ import { openPage, picture, says } from '../support/page.mjs'
 const LONG = { timeout: 300_000 }
 /** The database version of the last release that has an older one than this build. */
 const OLDER = 9
+/** The commit of that release, whose databases need an upgrade. */
+const OLDER_RELEASE = '778bca7c'
 
 /** A browser in which these databases are stored. */
 async function withDatabases(t, databases, settings = {}) {
@@ -39,6 +41,8 @@ for (const commit of RELEASES)
         await inTab(page, 'shop', 'open')
         assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
         if (jobs) assert.deepEqual(await inTab(page, 'shop-queues', 'take', 10), jobs)
+        if (since('9ff9baa2').includes(commit))
+          assert.deepEqual(await inTab(page, 'shop-queues', 'writableKeys'), ['^shop'])
         if (since('7b325069').includes(commit)) assert.deepEqual(await inTab(page, 'shop-jobs', 'run'), RAN)
         assert.deepEqual(await inTab(page, 'shop', 'useEveryFeature'), ['committed', 'committed'])
         assert.equal(await page.evaluate(() => globalThis.cluster.addBroker()), 4)
@@ -166,7 +170,7 @@ test("the page asks before it upgrades an app's cluster, and then deletes nothin
 })
 
 test('a frozen tab that blocks the upgrade is named as the cause, and its data stays as it is', LONG, async (t) => {
-  const { contents, databases } = await storedBy(RELEASES.at(-1))
+  const { contents, databases } = await storedBy(OLDER_RELEASE)
   const { site, browser, page } = await withDatabases(t, databases)
   // Like a frozen worker, this connection does not close when it is asked to. The other databases are free.
   const frozen = await browser.open(site.blank)
@@ -189,7 +193,7 @@ test('a frozen tab that blocks the upgrade is named as the cause, and its data s
 })
 
 test('storage that is slow to open for the upgrade gets more time than a tab that blocks it', LONG, async (t) => {
-  const { contents, databases } = await storedBy(RELEASES.at(-1))
+  const { contents, databases } = await storedBy(OLDER_RELEASE)
   const { page } = await withDatabases(t, databases)
   // A request that waits behind another one reports no blocking. This one takes 12 s, and changes nothing.
   await page.evaluate(async () => {

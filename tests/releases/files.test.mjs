@@ -136,6 +136,17 @@ for (const release of since('7b325069'))
     assert.deepEqual(parseFile(String(await fileOf(release, 'setup.handlers.json'))), linked)
   })
 
+for (const release of since('9ff9baa2'))
+  test(`the link and the setup file of ${release} keep a stopped and a slowed instance`, async () => {
+    const linked = decode(await inLink(release, 'scenario', 'scenario.instances.link'))
+    const barista = { broker: 'kafka', vhost: '', service: 'barista' }
+    assert.deepEqual(linked.scenario.instances, [
+      { ...barista, index: 1, stopped: true, slowed: false },
+      { ...barista, index: 2, stopped: false, slowed: true },
+    ])
+    assert.deepEqual([parseFile(String(await fileOf(release, 'setup.instances.json'))), linked.unknown], [linked, []])
+  })
+
 const lab = readFile(new URL('../../dist/lab/lab_bg.wasm', import.meta.url)).then((module) => initSync({ module }))
 /** The texts of a file and of a link. */
 const textsOf = async (name, release = 'd79f899') => [

@@ -1,18 +1,19 @@
 // The data folders of releases, with their queues, jobs and schemas, open whole.
 import assert from 'node:assert/strict'
-import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { openJobs } from '../../dist/sdk/jobs.node.js'
 import { scratch, valuesOf } from '../support/folders.mjs'
 import { api } from '../support/queue-ports.mjs'
 import { contentsOf, recordsOf } from '../support/contents.mjs'
-import { open, sendTo, until } from '../support/node.mjs'
+import { fromRoot, open, sendTo, tabmq, until } from '../support/node.mjs'
 import { checkAmqp1 } from './amqp1.mjs'
+import { unpackFolder } from './kept-folder.mjs'
 import { since } from '../support/releases.mjs'
 import { RAN, run } from './pages/jobs.js'
-import { checkQueues } from '../support/stored-queues.mjs'
+import { checkQueues, checkTopicPermission } from '../support/stored-queues.mjs'
 import { checkSchemas } from './schemas.mjs'
 
 const kept = (/** @type {string} */ path) => gunzipSync(readFileSync(new URL(path, import.meta.url)))
@@ -20,11 +21,7 @@ const kept = (/** @type {string} */ path) => gunzipSync(readFileSync(new URL(pat
 /** Writes a kept folder to the disk. */
 function unpacked(t, path) {
   const { files, ...expected } = JSON.parse(kept(path).toString())
-  const dataDir = scratch(t)
-  for (const [name, bytes] of Object.entries(files)) {
-    mkdirSync(dirname(join(dataDir, name)), { recursive: true })
-    writeFileSync(join(dataDir, name), bytes, 'base64')
-  }
+  const dataDir = unpackFolder(t, files)
   return { ...expected, dataDir, indexes: Object.keys(files).filter((name) => name.endsWith('/index')) }
 }
 
@@ -92,6 +89,7 @@ for (const release of since('3576a2af')) {
     await checkJobs(cluster)
     await checkSchemas(cluster, isSince('7b325069'))
     if (isSince('7b325069')) await checkAmqp1(t, amqpUrl, isSince('1dd14190'))
+    if (isSince('9ff9baa2')) await checkTopicPermission(t, amqpUrl)
   }
 
   test(`a data folder of ${release} opens whole, with its queues`, async (t) => {
@@ -114,6 +112,23 @@ for (const release of since('7b325069'))
     const cluster = await open(t, { config: { 'log.retention.ms': -1 } })
     await cluster.restore(kept(`${release}/job-files.zip.gz`))
     await checkJobs(cluster)
+  })
+
+for (const release of since('9ff9baa2'))
+  test(`a data folder in which ${release} has loaded a snapshot starts with the same flag`, async (t) => {
+    const { dataDir } = unpacked(t, `${release}/loaded-folder.json.gz`)
+    const snapshot = fromRoot(`tests/releases/${release}/files/snapshot.zip`)
+    const { child, printed, closed } = tabmq(t, '--port', '0', '--data-dir', dataDir, '--load', snapshot)
+    await until(
+      'the command is ready',
+      () => /127\.0\.0\.1:\d+|localhost:\d+/.test(printed.out) || child.exitCode !== null,
+    )
+    assert.equal(child.exitCode, null, printed.err)
+    child.kill('SIGKILL')
+    await closed
+
+    const cluster = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
+    assert.deepEqual((await valuesOf(cluster, 'clicks')).map(String), ['b', 'c', 'd'])
   })
 
 // The classic queue has 50 messages. Its policy has `delivery-limit`, and outranks a general one with a `max-length`

@@ -7,9 +7,9 @@ import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
-import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
+import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, closeDialogs, goTo, ready, saved, says, visit, wholeLinkMadeIn } from '../support/page.mjs'
-import { services, storedRows } from '../support/services.mjs'
+import { openAppsCluster, services, storedRows } from '../support/services.mjs'
 import { linkIsOpen } from '../support/exported-programs.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -66,6 +66,17 @@ const ONCE = {
   inputs: [{ name: 'in' }],
   outputs: [{ name: 'out' }],
   handler: "if (state[message.text]) return\nstate[message.text] = 1\nsend('out', `${message.text} done`)",
+}
+
+/** A setup that needs version 7 of a link. */
+const WITH_INSTANCES = {
+  brokers: 1,
+  topics: [{ topic: 'orders', partitions: 3, replicas: 1 }],
+  services: [{ name: 'barista', inputs: [{ name: 'orders' }], instances: 3 }],
+  instances: [
+    { service: 'barista', index: 1, stopped: true },
+    { service: 'barista', index: 2, slowed: true },
+  ],
 }
 
 /** Runs in the page. Its topics have several segments, deleted records, gaps from compaction, and transactions. */
@@ -129,11 +140,11 @@ async function shared(page) {
 }
 
 /**
- * The values of localStorage whose keys begin so, as JSON.
+ * The values of a Web Storage whose keys begin so, as JSON.
  * @param {Page} page
  */
-async function storedIn(page, prefix = '') {
-  const values = await page.evaluate(() => Object.entries(localStorage).sort())
+async function storedIn(page, prefix = '', storage = 'localStorage') {
+  const values = await page.evaluate((storage) => Object.entries(globalThis[storage]).sort(), storage)
   return `${JSON.stringify(Object.fromEntries(values.filter(([key]) => key.startsWith(prefix))), null, 2)}\n`
 }
 
@@ -174,7 +185,8 @@ async function ofHandlers(page) {
 }
 
 /**
- * Leaves the page while a message waits for one service, and its result in another is not stored.
+ * Leaves the page while a message waits for one service, its result in another is not stored, and a source lacks a
+ * confirm.
  * It needs the cluster of `ofHandlers`.
  * @param {Page} page
  */
@@ -186,8 +198,16 @@ async function ofUnfinished(page) {
   await system.put({ name: 'source', outputs: ONCE.inputs, text: 'order', count: 1 })
   await becomes(async () => (await system.status('source')).isFinished, true)
 
-  const fault = { api: 'Produce', topic: 'out', error: 'NOT_ENOUGH_REPLICAS', count: 'always' }
-  await page.evaluate((fault) => void Reflect.get(globalThis, 'tabmq').cluster.injectFault(fault), fault)
+  await system.put({ name: 'clock', outputs: [{ name: 'ticks' }], text: '{n}' })
+  await becomes(async () => (await system.status('clock')).outputs[0].total > 1, true)
+
+  for (const topic of ['out', 'ticks']) {
+    const fault = { api: 'Produce', topic, error: 'NOT_ENOUGH_REPLICAS', count: 'always' }
+    await page.evaluate((fault) => void Reflect.get(globalThis, 'tabmq').cluster.injectFault(fault), fault)
+  }
+  await until('a tick lacks its confirm', async () =>
+    (await storedRows(page)).some(({ key, value }) => key.at(-1) === 'numbers' && value[0]?.unconfirmed),
+  )
   await system.start('once')
   await becomes(async () => (await system.stateOf('once')).rows.length, 1)
   await becomes(async () => (await system.counts()).waiting > 0, true)
@@ -199,6 +219,34 @@ async function ofUnfinished(page) {
   }
 }
 
+/**
+ * The services of an app's cluster are in sessionStorage, with their state.
+ * @param {Page} page
+ */
+async function ofAppsCluster(page) {
+  await openAppsCluster(page)
+  const system = services(page)
+  await system.put(ONCE)
+  await system.allow('once')
+  await system.put({ name: 'source', outputs: ONCE.inputs, text: 'order', count: 1 })
+  await becomes(async () => (await system.status('once')).counts.completed, 1)
+  await becomes(async () => (await system.status('source')).isFinished, true)
+
+  await page.goto(new URL('/pages/blank.html', page.url()).href)
+  return { 'session-storage.json': await storedIn(page, 'tabmq.clients/shop/kafka', 'sessionStorage') }
+}
+
+/** @param {Page} page */
+async function ofInstances(page) {
+  await page.goto(
+    new URL(`/?demo=off&lang=en#/play?scenario=${seal(JSON.stringify(WITH_INSTANCES), 7)}`, page.url()).href,
+  )
+  await linkIsOpen(page)
+  await says(page, 'tabmq-play', /slowed/)
+  const { link, setup } = await shared(page)
+  return { 'scenario.instances.link': link, 'setup.instances.json': setup }
+}
+
 /** @param {Page} page */
 async function ofLab(page) {
   await visit(page, '#/lab?t=2000')
@@ -207,6 +255,12 @@ async function ofLab(page) {
     'script.link': await copiedLink(page),
     'script.json': await readFile(await saved(page, 'tabmq-lab [data-do=export]')),
   }
+  await page.click('[data-do=fork]')
+  await page.waitForSelector('[data-run=B][aria-pressed=true]')
+  await page.getByRole('button', { name: 'Kill' }).first().click()
+  await page.click('[data-panel=compare]')
+  await page.waitForSelector('[data-compare=commands] tbody tr')
+  files['script.runs.link'] = await copiedLink(page)
   await visit(page, '#/lessons/acks-1')
   await page.locator('[name=prediction]').nth(1).check()
   await visit(page, '#/lessons/acks-1?step=3')
@@ -242,7 +296,8 @@ export async function filesOf(t, dist) {
   await ready(page)
   /** @type {Record<string, Buffer | string>} */
   const files = {}
-  for (const write of [ofCluster, ofLab, ofSettings, ofHandlers, ofUnfinished]) Object.assign(files, await write(page))
+  for (const write of [ofCluster, ofLab, ofSettings, ofHandlers, ofUnfinished, ofAppsCluster, ofInstances])
+    Object.assign(files, await write(page))
   return files
 }
 

@@ -1,16 +1,19 @@
 // Lets a release fill a data folder of three brokers with topics, queues, jobs and schemas, and keeps it with its
-// snapshot:
+// snapshot. Another folder gets the snapshot of make-files.mjs from `--load`:
 //
-//   node tests/releases/make-folder.mjs COMMIT DIST      writes folder.json.gz and queues.zip.gz in tests/releases/COMMIT/
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+//   node tests/releases/make-folder.mjs COMMIT DIST      writes *folder.json.gz and queues.zip.gz in tests/releases/COMMIT/
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
-import { filesIn, scratch } from '../support/folders.mjs'
+import { scratch } from '../support/folders.mjs'
 import { contentsOf } from '../support/contents.mjs'
 import { defer, fromRoot, open, until } from '../support/node.mjs'
 import { fillAmqp1 } from './amqp1.mjs'
+import { packFolder } from './kept-folder.mjs'
 import { fill as fillJobs } from './pages/jobs.js'
 import { fillQueues } from '../support/stored-queues.mjs'
 import { fillSchemas } from './schemas.mjs'
@@ -52,11 +55,24 @@ test(`${commit} fills a data folder`, { timeout: 300_000 }, async (t) => {
   delete contents.topics.__queues
   await cluster.close()
 
-  // A broker sets a missing reserve aside anew.
-  const names = filesIn(dataDir).filter((name) => !name.endsWith('reserve'))
-  const files = Object.fromEntries(names.map((name) => [name, readFileSync(join(dataDir, name), 'base64')]))
+  const files = packFolder(dataDir)
   const folder = fromRoot(`tests/releases/${commit}`)
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'folder.json.gz'), gzipSync(JSON.stringify({ contents, settings, files }), { level: 9 }))
   writeFileSync(join(folder, 'queues.zip.gz'), gzipSync(snapshot, { level: 9 }))
+})
+
+test(`${commit} loads a snapshot into a data folder`, { timeout: 300_000 }, async (t) => {
+  const dataDir = scratch(t)
+  const folder = fromRoot(`tests/releases/${commit}`)
+  const flags = ['--port', '0', '--data-dir', dataDir, '--load', join(folder, 'files/snapshot.zip')]
+  const command = spawn(process.execPath, [resolve(dist, 'sdk/cli.js'), ...flags], { stdio: 'inherit' })
+  const closed = once(command, 'close')
+  defer(t, () => command.kill())
+  await until('the snapshot is loaded', () => existsSync(join(dataDir, 'loaded-1.txt')))
+  command.kill()
+  await closed
+
+  const files = packFolder(dataDir)
+  writeFileSync(join(folder, 'loaded-folder.json.gz'), gzipSync(JSON.stringify({ files }), { level: 9 }))
 })

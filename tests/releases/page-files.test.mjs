@@ -10,31 +10,11 @@ import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { becomes, says, visit } from '../support/page.mjs'
 import { wording } from '../support/catalogues.mjs'
 
-const ENDINGS = { endings: [{ key: '', state: '', failure: '', isFinished: true }] }
-/** What the latest release wrote and the page no longer does. Waiting messages are read from the brokers. */
-const RETIRED = ['tabmq.clients/playground/kafka.waiting 1.1']
-
 /**
  * The shapes of versions that no release has written. With a release, its files take their place.
  * @type {Record<string, (known: Map<string, string[]>) => string[]>}
  */
-const UNRELEASED = {
-  // These are written in their newest version, with the parts that they had in an earlier one.
-  'lesson.json 6': (known) => known.get('lesson.json 2'),
-  'lesson.link 6': (known) => known.get('lesson.link 2'),
-  'tabmq.draft 1.6': (known) => known.get('tabmq.draft 1.2'),
-  'script.json 5': (known) => known.get('script.json 1'),
-  'script.link 5': (known) => known.get('script.link 1'),
-  'scenario.link 7': (known) => known.get('scenario.link 4'),
-  'setup.json 7': (known) => known.get('setup.json 4'),
-  'scenario.handlers.link 7': (known) => known.get('scenario.handlers.link 6'),
-  'setup.handlers.json 7': (known) => known.get('setup.handlers.json 6'),
-  'tabmq.clients/playground/kafka 1.6': (known) => known.get('tabmq.clients/playground/kafka 1.5'),
-  'tabmq.clients/playground/rabbitmq 1.6': (known) => known.get('tabmq.clients/playground/rabbitmq 1.5'),
-  'tabmq.clients/playground/kafka-endings 1.1': () => partsOf(ENDINGS),
-  'tabmq.clients/playground/rabbitmq-endings 1.1': () => partsOf(ENDINGS),
-  'snapshot 9': (known) => [...known.get('snapshot 7'), '.jobFiles:list', '.acls:list'],
-}
+const UNRELEASED = {}
 
 /**
  * The place and type of each part of a JSON value.
@@ -72,7 +52,7 @@ function shapesOf(files) {
       const [packed, version] = new URLSearchParams(query).get(kind).split('.').reverse()
       // From version 3 on, a checksum follows.
       add(name, inflated(Number(version) >= 3 ? packed.slice(0, -7) : packed), version, [view])
-    } else if (kind === 'local-storage') {
+    } else if (kind.endsWith('-storage')) {
       const { 'tabmq.version': version = 1, ...values } = JSON.parse(text)
       for (const [key, value] of Object.entries(values)) {
         const parsed = /^[{[]/.test(value) ? JSON.parse(value) : value
@@ -95,7 +75,6 @@ async function filesIn(release) {
 test('no file, link or stored value changes its shape without a new version', { timeout: 240_000 }, async (t) => {
   const known = shapesOf(await filesIn(RELEASES.at(-1)))
   for (const [name, shape] of Object.entries(UNRELEASED)) known.set(name, shape(known).sort())
-  for (const name of RETIRED) assert.ok(known.delete(name), name)
   const today = shapesOf(await filesOf(t, fromRoot('dist')))
   // A format that is listed here has another shape, or is not in UNRELEASED.
   assert.deepEqual(today, new Map([...today.keys()].map((name) => [name, known.get(name)])))

@@ -3,7 +3,17 @@ import { readFile } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'
 import { fromRoot, startSite } from './browser.mjs'
 
-export const RELEASES = ['6da9f85', 'd79f899', '3576a2af', '322de5ff', '75605cbf', '7b325069', '1dd14190', '778bca7c']
+export const RELEASES = [
+  '6da9f85',
+  'd79f899',
+  '3576a2af',
+  '322de5ff',
+  '75605cbf',
+  '7b325069',
+  '1dd14190',
+  '778bca7c',
+  '9ff9baa2',
+]
 
 /**
  * This release and the later ones.

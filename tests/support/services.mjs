@@ -1,5 +1,6 @@
 // The page's services, for tests: through their form, or through their API where the form is not the subject.
 import { submit } from './forms.mjs'
+import { ready } from './page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -60,21 +61,37 @@ export const stateOf = async (system, name) =>
  * Puts rows into the database in which the first cluster's handlers keep their state, and resolves with all its rows.
  * @param {Page} page
  * @param {object[]} rows
+ * @param {number} [version] the database's
  */
-export const overwriteRows = (page, rows) =>
-  page.evaluate(async (rows) => {
-    const request = indexedDB.open('tabmq/playground/services')
-    request.onupgradeneeded = () => request.result.createObjectStore('rows', { keyPath: 'key' })
-    await new Promise((resolve, reject) => Object.assign(request, { onsuccess: resolve, onerror: reject }))
+export const overwriteRows = (page, rows, version) =>
+  page.evaluate(
+    async ({ rows, version }) => {
+      const request = indexedDB.open('tabmq/playground/services', version)
+      request.onupgradeneeded = () => request.result.createObjectStore('rows', { keyPath: 'key' })
+      await new Promise((resolve, reject) => Object.assign(request, { onsuccess: resolve, onerror: reject }))
 
-    const transaction = request.result.transaction('rows', 'readwrite')
-    for (const row of rows) transaction.objectStore('rows').put(row)
-    const all = transaction.objectStore('rows').getAll()
-    await new Promise((resolve, reject) => Object.assign(transaction, { oncomplete: resolve, onabort: reject }))
+      const transaction = request.result.transaction('rows', 'readwrite')
+      for (const row of rows) transaction.objectStore('rows').put(row)
+      const all = transaction.objectStore('rows').getAll()
+      await new Promise((resolve, reject) => Object.assign(transaction, { oncomplete: resolve, onabort: reject }))
 
-    request.result.close()
-    return all.result
-  }, rows)
+      request.result.close()
+      return all.result
+    },
+    { rows, version },
+  )
 
 /** @param {Page} page */
 export const storedRows = (page) => overwriteRows(page, [])
+
+/**
+ * Lets an app create the cluster `shop`, and opens it in the page.
+ * @param {Page} page a blank one of the site
+ */
+export async function openAppsCluster(page) {
+  await page.evaluate(async (path) => {
+    await (await (await import(path)).createCluster({ name: 'shop', brokers: 1 })).close()
+  }, '/sdk/index.js')
+  await page.goto(new URL('/?lang=en&name=shop#/transactions', page.url()).href)
+  await ready(page)
+}

@@ -1,5 +1,7 @@
 // Queues with each kind of record of `__queues`. `fillQueues` runs with a release, `checkQueues` with this build.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { promisify } from 'node:util'
 import { GUEST, client } from './queue-ports.mjs'
 import { defer, sendTo, until } from './node.mjs'
 import { Stomp } from './stomp.mjs'
@@ -8,10 +10,12 @@ import { Stomp } from './stomp.mjs'
 /** @typedef {import('../../dist/sdk/node.js').Cluster} Cluster */
 
 const queue = (name, args = {}, vhost = '/') => ({ name, vhost, durable: true, arguments: args })
+const TOPIC_PERMISSION = { user: 'ann', vhost: 'team', exchange: 'amq.topic', write: '^{username}\\.', read: '' }
 const DEFINITIONS = {
   vhosts: [{ name: 'team' }],
   users: [{ name: 'ann', password: 'secret', tags: [] }],
   permissions: [{ user: 'ann', vhost: 'team', configure: '.*', write: '.*', read: '.*' }],
+  topic_permissions: [TOPIC_PERMISSION],
   policies: [
     {
       name: 'letters',
@@ -131,4 +135,18 @@ export async function checkQueues(t, cluster) {
   const schedules = await fetch(`${managementUrl}/api/tabmq/jms/schedules`, { headers: GUEST })
   assert.match(await schedules.text(), /"scheduled"/)
   return amqpUrl
+}
+
+/**
+ * For the releases that have topic permissions.
+ * @param {TestContext} t
+ * @param {string} amqpUrl
+ */
+export async function checkTopicPermission(t, amqpUrl) {
+  const { channel } = await client(t, `amqp://ann:secret@${new URL(amqpUrl).host}/team`)
+  const publish = (key) => promisify(channel.publish).call(channel, 'amq.topic', key, Buffer.from('news'), {})
+  await publish('ann.news')
+  const refused = once(channel, 'error')
+  await assert.rejects(publish('bob.news'), /channel closed/)
+  assert.match((await refused)[0].message, /ACCESS_REFUSED.*bob\.news/)
 }

@@ -15,9 +15,18 @@ export async function take(count) {
   return body.map(({ payload }) => payload)
 }
 
+/** The patterns of the keys that users may publish. */
+export async function writableKeys() {
+  const { body } = await (await openQueues(globalThis.cluster)).api('GET', '/api/topic-permissions')
+  return body.map(({ write }) => write)
+}
+
 /** Returns the bodies that the queue is left with. The cluster stays open, so that it ends with its page. */
 export async function fill() {
-  const definitions = { queues: [{ name: 'jobs', vhost: '/', durable: true, arguments: {} }] }
+  const definitions = {
+    queues: [{ name: 'jobs', vhost: '/', durable: true, arguments: {} }],
+    topic_permissions: [{ user: 'guest', vhost: '/', exchange: 'amq.topic', write: '^shop', read: '' }],
+  }
   const queues = await openQueues(await open(), { definitions })
   for (const payload of JOBS) {
     const message = { routing_key: 'jobs', payload, payload_encoding: 'string', properties: { delivery_mode: 2 } }

@@ -7,7 +7,7 @@ import { since } from '../../../support/releases.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { overwriteRows, services, stateOf, storedRows } from '../../../support/services.mjs'
+import { openAppsCluster, overwriteRows, services, stateOf, storedRows } from '../../../support/services.mjs'
 import { QueueLog, record } from '../play/client-logs.mjs'
 import { api } from '../queues/queue-tools.mjs'
 
@@ -219,7 +219,8 @@ async function install(page, commit, values) {
     const request = indexedDB.deleteDatabase('tabmq/playground/services')
     await new Promise((onsuccess, onerror) => Object.assign(request, { onsuccess, onerror }))
   })
-  if (since('778bca7c').includes(commit)) await overwriteRows(page, await savedBy(commit, 'services-database'))
+  const version = since('9ff9baa2').includes(commit) ? 2 : 1
+  if (since('778bca7c').includes(commit)) await overwriteRows(page, await savedBy(commit, 'services-database'), version)
   await page.evaluate((values) => void Object.assign(localStorage, values), values)
 }
 
@@ -267,10 +268,13 @@ for (const commit of since('1dd14190'))
   test(`the unstored result and the waiting message that ${commit} has saved come back`, async (t) => {
     const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
     const values = await savedBy(commit, 'local-storage.unfinished')
-    const origin = since('778bca7c').includes(commit)
-      ? (await savedBy(commit, 'services-database')).find(({ key }) => key.includes('outbox')).key.at(-1)
-      : JSON.parse(values['tabmq.clients/playground/kafka']).services[0].outbox[0].origin
-    const [{ id, route }] = JSON.parse(values['tabmq.clients/playground/kafka.waiting']).parts
+    const rows = since('778bca7c').includes(commit) ? await savedBy(commit, 'services-database') : []
+    const unstored = rows.find(({ key }) => key.includes('outbox'))
+    const origin =
+      unstored?.key.at(-1) ?? JSON.parse(values['tabmq.clients/playground/kafka']).services[0].outbox[0].origin
+    const { id, route } = since('9ff9baa2').includes(commit)
+      ? { id: unstored.value[0].tried.sendId.split('-')[0], route: 'source' }
+      : JSON.parse(values['tabmq.clients/playground/kafka.waiting']).parts[0]
 
     // The brokers get the message that the release's brokers had.
     const [topic, partition, , timestamp] = origin.split(' ')
@@ -295,3 +299,31 @@ for (const commit of since('1dd14190'))
     await becomes(async () => (await system.counts()).waiting, 1)
     assert.equal(await page.locator('.toast.bad').count(), 0)
   })
+
+for (const commit of since('9ff9baa2')) {
+  test(`a source that ${commit} has saved goes on with its first unconfirmed number`, async (t) => {
+    const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
+    const numbers = (await savedBy(commit, 'services-database')).find(({ key }) => key.includes('numbers'))
+    await install(page, commit, await savedBy(commit, 'local-storage.unfinished'))
+    await page.goto(page.url().replace(/#.*/, '&again#/play'))
+    await ready(page)
+
+    const system = services(page)
+    const handler = 'state.least = Math.min(state.least ?? Infinity, Number(message.text))'
+    await system.put({ name: 'reader', inputs: [{ name: 'ticks' }], handler })
+    await system.allow('reader')
+    await becomes(() => stateOf(system, 'reader'), { least: numbers.value[0].unconfirmed.first })
+  })
+
+  test(`the services that ${commit} has saved for an app's cluster come back with their state`, async (t) => {
+    const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/pages/blank.html`)
+    await page.evaluate(
+      (values) => void Object.assign(sessionStorage, values),
+      await savedBy(commit, 'session-storage'),
+    )
+    await openAppsCluster(page)
+
+    await becomes(() => stateOf(services(page), 'once'), { order: 1 })
+    assert.equal(await page.locator('.toast.bad').count(), 0)
+  })
+}

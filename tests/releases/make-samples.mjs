@@ -1,0 +1,45 @@
+// Lets a release store tables, outboxes and ACLs in each place, and notes what it then finds in its outboxes:
+//
+//   node tests/releases/make-samples.mjs COMMIT DIST      writes outboxes/ and acls/ in tests/releases/COMMIT/
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { test } from 'node:test'
+import { gzipSync } from 'node:zlib'
+import { scratch } from '../support/folders.mjs'
+import { until } from '../support/node.mjs'
+import { inTab } from '../support/releases.mjs'
+import { packFolder } from './kept-folder.mjs'
+import { PLACES, SAMPLES, clusterOf, pageOf, pathOf, readSample } from './samples.mjs'
+
+const commit = process.argv[2]
+const dist = resolve(process.argv[3])
+const LONG = { timeout: 300_000 }
+
+for (const [name, sample] of Object.entries(SAMPLES)) {
+  mkdirSync(pathOf(commit, name, ''), { recursive: true })
+  const keep = (file, contents) => writeFileSync(pathOf(commit, name, file), gzipSync(contents, { level: 9 }))
+
+  test(`${commit} stores ${name} in IndexedDB`, LONG, async (t) => {
+    const page = await pageOf(t, dist)
+    await inTab(page, 'samples', 'fill', name)
+    await page.reload()
+    keep('databases.json.gz', JSON.stringify(await inTab(page, 'dump', 'dump')))
+  })
+
+  test(`${commit} stores ${name} in a folder and in a snapshot`, LONG, async (t) => {
+    const dataDir = scratch(t)
+    const cluster = await clusterOf(t, dist, name, { dataDir })
+    await sample.fill(cluster, until)
+    keep('snapshot.zip.gz', await cluster.snapshot())
+    // After a crash, the next start needs what only the indexes have.
+    await Promise.all(cluster.brokers().map(({ id }) => cluster.kill(id)))
+    await cluster.close()
+    keep('folder.json.gz', JSON.stringify(packFolder(dataDir)))
+  })
+}
+
+for (const place of PLACES)
+  test(`${commit} opens the outboxes in its ${place}`, LONG, async (t) => {
+    const found = await readSample(t, { commit, name: 'outboxes', place, dist })
+    writeFileSync(pathOf(commit, 'outboxes', `${place}.expected.json`), `${JSON.stringify(found, null, 2)}\n`)
+  })
