@@ -31,7 +31,7 @@ export function mayLimit(words, { files }, users, applied) {
       .filter((text) => text !== undefined)
       .filter((text) => !text.includes(UNKNOWN) && parseDefinitions(text))
     const passwords = new Map(users.map(({ name, password }) => [name, password]))
-    const changesLogin = (/** @type {User} */ one) =>
+    const changesLogin = (/** @type {Record<string, unknown>} */ one) =>
       passwords.has(one.name) && !hasPassword(one, String(passwords.get(one.name)))
     const limits = (/** @type {string} */ text) => restrictsAny(text, users) || usersIn([{ text }]).some(changesLogin)
     return texts.length === 0 || texts.some((text) => !applied.includes(text) && limits(text))
