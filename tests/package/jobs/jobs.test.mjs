@@ -166,7 +166,7 @@ test('jobs', { timeout: 180_000 }, async (t) => {
 
   await part('a job that ends after a restart is done, and an add during one is stored once', async (jobs) => {
     const seen = []
-    jobs.work(({ data }) => seen.push(data) === 1 && Promise.all([jobs.add('second'), restart()]))
+    jobs.work(({ data }) => seen.push(data) > 1 || Promise.all([jobs.add('second'), restart()]))
     await jobs.add('first')
     await until('the second has run', () => seen.includes('second'))
     await until('none is left', async () => Object.values(await jobs.counts()).every((n) => n === 0))

@@ -204,7 +204,7 @@ test('a handler that never ends gives up its place after any abort', { timeout: 
     const queues = await openQueues(await open(t, { brokers: 1 }))
     const jobs = await openJobs(queues, name)
     const runs = []
-    const worker = jobs.work(({ id }) => runs.push(id) === 1 && new Promise(() => {}), options)
+    const worker = jobs.work(({ id }) => runs.push(id) > 1 || new Promise(() => {}), options)
     for (const id of ['a', 'b']) await jobs.add(1, { id, attempts: 1 })
     await until('it runs', () => runs[0])
     await end(jobs, queues)
