@@ -51,6 +51,8 @@ export class Sender {
   /** @type {WeakMap<Undelivered, Mixer>} */
   #mixers = new WeakMap()
   #isDispatchDue = false
+  /** @type {number | undefined} */
+  #sliceEnd
   /** @type {Set<Promise<void>>} */
   #sending = new Set()
   /** @type {Set<AbortController>} */
@@ -92,7 +94,7 @@ export class Sender {
     this.schedule()
   }
 
-  /** Sends what may be sent, in a task of its own: a `send` that awaits nothing would never let the page run. */
+  /** Sends what may be sent, in a later task. */
   schedule = () => {
     this.#parts.changed()
     if (this.#isDispatchDue) return
@@ -106,16 +108,18 @@ export class Sender {
 
   #dispatch() {
     const { options, partitions, hold, signal } = this.#parts
-    const deadline = performance.now() + TIME_SLICE_MS
+    /** @type {Map<Undelivered, Promise<boolean>>} */
+    const confirmations = new Map()
     while (!signal.aborted && !hold.current) {
-      if (performance.now() > deadline) return this.schedule()
       const request = this.#scheduler.acquire(partitions.ready)
       if (!request) return
 
       const { undelivered, keyQueue } = request
       const shares = this.#mixerOf(undelivered)?.fill(keyQueue) ?? [undelivered.next(keyQueue, options.maxRecords)]
       for (const share of shares) share.keyQueue.isBusy = true
-      const sending = this.#deliver(undelivered, shares).finally(() => {
+      const confirmed = confirmations.get(undelivered) ?? partitions.confirm(undelivered)
+      confirmations.set(undelivered, confirmed)
+      const sending = this.#deliver(undelivered, shares, confirmed).finally(() => {
         for (const share of shares) share.keyQueue.isBusy = false
         this.#scheduler.release(request)
         this.#sending.delete(sending)
@@ -124,6 +128,13 @@ export class Sender {
       })
       this.#sending.add(sending)
     }
+  }
+
+  /** False once the calls of `send` have used up this task's time. */
+  #hasTime() {
+    if (this.#sliceEnd === undefined) nextTask(() => (this.#sliceEnd = undefined))
+    this.#sliceEnd ??= performance.now() + TIME_SLICE_MS
+    return performance.now() <= this.#sliceEnd
   }
 
   /**
@@ -140,14 +151,16 @@ export class Sender {
    * Makes one request.
    * @param {Undelivered} undelivered
    * @param {Share[]} shares
+   * @param {Promise<boolean>} confirmed true if the brokers still have the records
    */
-  async #deliver(undelivered, shares) {
-    const { failures, options, partitions, hold, signal, counted, showError, crash } = this.#parts
+  async #deliver(undelivered, shares, confirmed) {
+    const { failures, options, hold, signal, counted, showError, crash } = this.#parts
     const records = shares.flatMap((share) => share.records)
     const letters = records.flatMap((record) => undelivered.letterOf(record) ?? [])
-    const isStored = async () =>
-      (letters.length === 0 || (await this.#mayResend(undelivered, shares, letters))) && partitions.confirm(undelivered)
-    if (!(await asking(isStored, signal).catch(() => false)) || signal.aborted || hold.current) return
+    const check = () => (letters.length > 0 ? this.#mayResend(undelivered, shares, letters) : confirmed)
+    // Otherwise the records are due again, if they still exist.
+    const maySend = await asking(check, signal).catch(() => false)
+    if (!maySend || signal.aborted || hold.current || !this.#hasTime()) return
 
     const wakes = this.#wakes
     const wasOffline = this.#network.track()
@@ -198,12 +211,13 @@ export class Sender {
    * @param {import('./letters.js').Letter[]} letters
    */
   async #mayResend(undelivered, shares, letters) {
-    const { failures } = this.#parts
+    const { failures, partitions } = this.#parts
     if (!(await this.#succeeds(failures.refuseOutdated(letters)))) return void this.#pause(undelivered, shares)
     const hasWithdrawn = shares.map(({ keyQueue }) =>
       undelivered.withdraw(keyQueue, (one) => one.row !== 'current' || !failures.isRetrying(one)),
     )
-    return !hasWithdrawn.includes(true)
+    // Any other records of the request may have been deleted meanwhile.
+    return !hasWithdrawn.includes(true) && partitions.confirm(undelivered)
   }
 
   /**
