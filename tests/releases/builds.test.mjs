@@ -186,12 +186,12 @@ test('0.8.0 refuses a journal in Kafka once it has a topic permission, and leave
   assert.deepEqual((await withBuild(fromRoot('dist'), 'GET', 'topic-permissions')).body, [rule])
 })
 
-test("the last release refuses this build's data folder, and leaves it as it is", async (t) => {
+test("0.8.0 refuses this build's data folder, and leaves it as it is", async (t) => {
   const dataDir = scratch(t)
   await (await open(t, { dataDir, brokers: 1, config: {}, topics: ['orders'] })).close()
   const stored = contentsOf(dataDir)
 
-  const { createCluster } = await import(pathToFileURL(`${buildOf(LAST)}/sdk/node.js`).href)
+  const { createCluster } = await import(pathToFileURL(`${buildOf('778bca7c')}/sdk/node.js`).href)
   await assert.rejects(createCluster({ dataDir }), /needs a newer version of tabmq/)
   assert.deepEqual(contentsOf(dataDir), stored)
 })

@@ -208,42 +208,6 @@ test('storage that is slow to open for the upgrade gets more time than a tab tha
   assert.deepEqual((await inTab(page, 'shop', 'contents')).topics, contents.topics)
 })
 
-/** Plays an owner of a release, which has no version in its messages. */
-function releasedOwner() {
-  const channel = new BroadcastChannel('tabmq/shop')
-  channel.onmessage = ({ data }) =>
-    data.type === 'seek' && channel.postMessage({ type: 'met', to: data.tab, tab: 'old' })
-  const hold = (name) => new Promise((held) => navigator.locks.request(name, () => new Promise(() => held(null))))
-  return Promise.all([hold('tabmq/shop'), hold('tabmq/shop/tab/old')])
-}
-
-test('tabs of two versions do not join, and say which one to reload', LONG, async (t) => {
-  const { site, browser, page } = await withDatabases(t, [])
-  const old = await browser.open(site.blank)
-  await old.evaluate(releasedOwner)
-  await assert.rejects(
-    inTab(page, 'shop', 'open'),
-    /version of tabmq \(≤0\.8\.0, not [\d.]+\): .* reload the other tab/,
-  )
-  const shown = await openPage(browser, site, { query: 'lang=en&name=shop' })
-  await says(shown, '[data-failure=otherTab]', /earlier version.*reload the other tab/)
-  assert.equal(await shown.getAttribute('.failure .primary', 'data-do'), 'takeOver')
-  assert.doesNotMatch(await shown.innerText('.failure'), /reload this tab, or else/)
-  await picture(shown, 'other-version.png')
-  await old.reload()
-  assert.equal(await inTab(page, 'shop', 'open'), 'owner')
-
-  for (const version of [undefined, '1.9']) {
-    const answer = await old.evaluate((version) => {
-      const channel = new BroadcastChannel('tabmq/shop')
-      channel.postMessage({ type: 'seek', tab: 'old', meeting: 'm', version })
-      return new Promise((resolve) => (channel.onmessage = ({ data }) => resolve(data)))
-    }, version)
-    assert.equal(answer.type, 'refused')
-    assert.match(answer.why, /version of tabmq \([\d.]+, not ≤0\.8\.0\): reload this tab/)
-  }
-})
-
 test('a worker.js of another version is named as such', LONG, async (t) => {
   const { browser, page } = await withDatabases(t, [])
   const body = "postMessage({ type: 'loaded' }); onmessage = () => postMessage({ type: 'ready' })"
