@@ -15,6 +15,7 @@ import { runInPage } from './in-page.mjs'
 const LIMIT = { timeout: 120_000 }
 const QUICK_START = 'docs/browser/quick-start.md'
 const SYNC = 'docs/browser/sync.md'
+const USER = "const user = { id: 'ann' }\n"
 
 /** @param {string} page */
 const htmlOf = (page) => /^```html\n(.*?)^```/ms.exec(read(page))[1]
@@ -60,15 +61,15 @@ const prints = (printed, line) =>
   )
 
 test('the samples of the READMEs, the quick start and jobs pass strict TypeScript', LIMIT, async (t) => {
-  const [embedding, list, ...others] = samplesOf('README.md')
-  const samples = [embedding + list, ...others, ...samplesOf('www/sdk/README.md')]
+  const samples = [...samplesOf('README.md'), ...samplesOf('www/sdk/README.md')]
   samples.push(samplesOf(QUICK_START).join(''), samplesOf(SYNC).join(''))
-  assert.equal(samples.length, 5)
+  assert.equal(samples.length, 6)
   // The last sample configures a plugin. tests/package/bundlers/react.test.mjs checks the React recipe.
   const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
-  for (const code of [`declare const user: { id: string }\n${add}${progress}${retry}${lend}`, worker])
+  for (const code of [add + progress + retry + lend, worker])
     samples.push(code.replaceAll('openJobs(', 'openJobs<{ album?: number; file: File }>('))
   const files = Object.fromEntries(samples.map((code, index) => [`sample-${index}.ts`, code]))
+  files['user.d.ts'] = 'declare const user: { id: string }'
   const paths = {
     tabmq: [fromRoot('www/sdk/index.d.ts')],
     'tabmq/jobs': [fromRoot('www/sdk/jobs.d.ts')],
@@ -105,8 +106,8 @@ for (const path of ['README.md', SYNC])
     const server = `const sent = []
       const fetch = async (url, { body }) => (sent.push(...JSON.parse(body)), new Response(null, { status: 204 }))\n`
     const report = `console.log(JSON.stringify(sent.map(({ key, value }) => [key, value]).sort()))\n`
-    const code = samplesOf(path).slice(0, path === SYNC ? 1 : 2)
-    const { printed } = await runInPage(t, server + code.join('') + report + samplesOf(SYNC)[1])
+    const code = samplesOf(path)[path === SYNC ? 0 : 1]
+    const { printed } = await runInPage(t, USER + server + code + report + samplesOf(SYNC)[1])
     await prints(printed, JSON.stringify(Object.entries({ 3: null, 7: '{"title":"Tea"}' })))
     await prints(printed, 'Tea')
     await prints(printed, '2 rows')
@@ -143,7 +144,7 @@ test('a second tab joins the first, and the worker of each sends a record', LIMI
 test('the outbox sends an order, and sends it again after the server has refused it', LIMIT, async (t) => {
   const refused = 'await new Promise((done) => outbox.subscribe(({ failed }) => failed && done()))\n'
   const [start, ...rest] = samplesOf('docs/browser/outbox.md')
-  const program = [start, refused, 'const confirm = () => true\n', ...rest].join('')
+  const program = [USER, start, refused, 'const confirm = () => true\n', ...rest].join('')
   /** @type {string[]} */
   const posted = []
   await runInPage(t, program, async ({ context }) => {
@@ -159,8 +160,7 @@ test('the outbox sends an order, and sends it again after the server has refused
 test('a job is uploaded after a retry, and so is the thumbnail that a Web Worker makes', LIMIT, async (t) => {
   // tests/package/bundlers/photos.test.mjs builds with the last sample's settings.
   const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
-  const main = `const user = { id: 'ann' }
-    let status = 500
+  const main = `${USER}let status = 500
     const contentOf = (file) =>
       file.type ? createImageBitmap(file).then(({ width, height }) => width + 'x' + height) : file.text()
     const fetch = async (url, { body }) => (console.log(status, await contentOf(body)), new Response('', { status }))

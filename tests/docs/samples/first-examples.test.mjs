@@ -1,5 +1,6 @@
 // The first examples of the quick start, jobs and the outbox lose nothing, as they are written. Each runs as an app in
 // Chromium, whose server fails in ordinary ways. The browser goes offline, is closed, and reopens after a month.
+// In a second test, the site is updated while a tab is open, and one user logs out for another.
 // The first example for tests has no such server and stores nothing, so it runs in Node, on a network that fails.
 //
 //   TABMQ_EXAMPLE_SEEDS=FIRST,COUNT   runs these seeds
@@ -206,6 +207,107 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
 
     for (const { faults } of [album, ingest]) assert.deepEqual([...faults].sort(), Object.keys(FAULTS).sort())
   })
+
+test(
+  'the first examples go through an update, a refusal inside a 200, and a logout',
+  { timeout: 600_000 },
+  async (t) => {
+    const shop = await startServer(t, scriptsOf('docs/browser/quick-start.md', 'cluster'), 1)
+    const album = await startServer(t, scriptsOf('docs/browser/jobs.md', 'cluster, uploads'), 1)
+    const ingest = await startServer(t, scriptsOf('docs/browser/outbox.md', 'cluster, outbox'), 1)
+    const { context } = await openChromium(t, { profile: await temporaryProfile(t) })
+    /** What the quick start's consumer has printed. */
+    const billed = []
+    context.on('console', (message) => {
+      if (message.location().url === `${shop.url}/example.js` && message.type() === 'log') billed.push(message.text())
+    })
+
+    const logIn = (user) => context.addCookies([{ name: 'user', value: user, url: shop.url }])
+    const openTabs = () =>
+      Promise.all([shop, album, ingest].map(({ url }) => openApp(context, `${url}/example.html`, 0)))
+    const addWork = ([shopPage, albumPage, ingestPage], value) =>
+      Promise.all([
+        write(shopPage, [{ key: 'ann', value }]),
+        write(ingestPage, [{ key: 'ann', value }]),
+        albumPage.evaluate((text) => globalThis.app.uploads.add({ file: new File([text], 'a.jpg') }), value),
+      ])
+    function answer(refusal) {
+      for (const server of [album, ingest]) Object.assign(server, { refusal, refused: 0 })
+    }
+    const areRefused = () => until('both servers have refused', () => album.refused > 0 && ingest.refused > 0)
+    /** Resolves when the servers have all that is left. */
+    async function deliver([, albumPage, ingestPage]) {
+      await ingestPage.evaluate(() => globalThis.app.outbox.flush())
+      await until('no job is left', () =>
+        albumPage.evaluate(async () => {
+          const { uploads } = globalThis.app
+          for (const { id } of await uploads.failed()) await uploads.retry(id)
+          return (await uploads.list()).length === 0
+        }),
+      )
+    }
+    const haveClosed = (pages) =>
+      Promise.all(
+        pages.map((page) => until('it has closed', () => page.evaluate(() => globalThis.app.cluster.closed.aborted))),
+      )
+
+    // The site is updated while a tab has work that the server refuses.
+    await logIn('ann')
+    answer('graphql')
+    const old = await openTabs()
+    await addWork(old, 'before the update')
+    await areRefused()
+    for (const server of [shop, album, ingest]) server.version = '99.0.0'
+    const updated = await openTabs()
+    await haveClosed(old)
+    for (const page of old)
+      assert.equal(await page.evaluate(() => globalThis.app.cluster.closed.reason.coded.code), 'siteUpdated')
+    answer('notOk')
+    await addWork(updated, 'after the update')
+    await areRefused()
+    answer(null)
+    await deliver(updated)
+    await until('all orders are billed', () => new Set(billed).size === 4)
+    assert.deepEqual(
+      [...new Set(billed)],
+      ['0 two apples', '1 before the update', '2 two apples', '3 after the update'],
+    )
+
+    // The user logs out in a second tab, and discards the unsent work.
+    answer('graphql')
+    const second = await openTabs()
+    await addWork(second, 'discarded')
+    await areRefused()
+    const logout = samplesOf('docs/browser/outbox.md').find((code) => code.includes('cluster.destroy()'))
+    await Promise.all([
+      ...second.slice(0, 2).map((page) => page.evaluate(() => globalThis.app.cluster.destroy())),
+      second[2].evaluate(`(async ({ cluster, outbox }, confirm) => { ${logout} })(app, () => true)`),
+    ])
+
+    // The next user logs in at once.
+    await logIn('ben')
+    answer(null)
+    await updated[2].evaluate(() => globalThis.app.outbox.tryNow())
+    const next = await openTabs()
+    await addWork(next, 'of the next user')
+    await deliver(next)
+    await haveClosed([...updated, ...second])
+
+    // A server ignores what it has under the same id.
+    const uploads = new Map(album.stored.map(({ path, body, user }) => [path, `${user}: ${body}`]))
+    const records = new Map(
+      ingest.stored.flatMap(({ body, user }) => JSON.parse(body).map(({ id, value }) => [id, `${user}: ${value}`])),
+    )
+    const expected = (own) =>
+      [`ann: ${own}`, 'ann: before the update', `ann: ${own}`, 'ann: after the update'].concat(
+        `ben: ${own}`,
+        'ben: of the next user',
+      )
+    assert.deepEqual([...records.values()], expected('two apples'))
+    assert.deepEqual([...uploads.values()].sort(), expected('a picture').sort())
+    await until('the next user has a new shop', () => billed.includes('1 of the next user'))
+  },
+)
 
 for (let seed = FIRST; seed < FIRST + COUNT; seed++)
   test(`the first test waits for its app on a slow network that loses a response, with seed ${seed}`, async (t) => {

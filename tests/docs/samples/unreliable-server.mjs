@@ -4,17 +4,24 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { extname } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { PACKAGE_VERSION } from '../../../www/sdk/base/versions.js'
 import { defer, fromRoot } from '../../support/browser.mjs'
 import { seeded } from '../../support/seeded.mjs'
 
 const TYPES = { '.html': 'text/html', '.js': 'text/javascript', '.wasm': 'application/wasm' }
 const HTML = { 'content-type': 'text/html' }
+const JSON_TYPE = { 'content-type': 'application/json' }
+/** The examples leave it to the app to know who has logged in. */
+const USER = `<script>var user = { id: document.cookie.replace('user=', '') }</script>`
 const IMPORTS = JSON.stringify({ imports: { tabmq: '/sdk/index.js', 'tabmq/jobs': '/sdk/jobs.js' } })
 
 /** @type {Record<string, (response: import('node:http').ServerResponse) => void>} */
 export const FAULTS = {
   login: (response) => response.writeHead(303, { location: '/login' }).end(),
   portal: (response) => response.writeHead(200, HTML).end('<!doctype html><title>Accept the terms</title>'),
+  graphql: (response) => response.writeHead(200, JSON_TYPE).end('{"errors":[{"message":"Not authenticated"}]}'),
+  notOk: (response) => response.writeHead(200, JSON_TYPE).end('{"ok":false,"error":"token_expired"}'),
+  422: (response) => response.writeHead(422, HTML).end('<!doctype html><title>The change was rejected</title>'),
   403: (response) => response.writeHead(403).end(),
   404: (response) => response.writeHead(404).end(),
   500: (response) => response.writeHead(500).end(),
@@ -33,7 +40,7 @@ export async function startServer(t, scripts, seed) {
   const files = new Map([['/login', '<!doctype html><title>Log in</title>']])
   for (const [name, code] of Object.entries(scripts)) {
     const tags = `<script type="importmap">${IMPORTS}</script><script type="module" src="${name}.js"></script>`
-    files.set(`/${name}.html`, `<!doctype html>${tags}`).set(`/${name}.js`, code)
+    files.set(`/${name}.html`, `<!doctype html>${USER}${tags}`).set(`/${name}.js`, code)
   }
 
   /**
@@ -45,7 +52,13 @@ export async function startServer(t, scripts, seed) {
     url: '',
     /** While this is true, every upload is refused. */
     isDown: false,
-    /** @type {{ path: string, body: string }[]} */
+    /** The name of a fault that every upload meets. */
+    refusal: null,
+    /** The number of uploads that were refused. */
+    refused: 0,
+    /** The version that the deployed package claims to have. */
+    version: PACKAGE_VERSION,
+    /** @type {{ path: string, body: string, user: string | undefined }[]} */
     stored: [],
     /** The faults that have happened. */
     faults: new Set(),
@@ -62,7 +75,8 @@ export async function startServer(t, scripts, seed) {
     // Chromium silently repeats a request that fails on a reused connection.
     response.setHeader('connection', 'close')
     if (request.method === 'GET') {
-      const file = files.get(path) ?? (await readFile(fromRoot(`dist${path}`)).catch(() => null))
+      let file = files.get(path) ?? (await readFile(fromRoot(`dist${path}`)).catch(() => null))
+      if (file && extname(path) === '.js') file = String(file).replaceAll(`"${PACKAGE_VERSION}"`, `"${state.version}"`)
       return void response
         .writeHead(file ? 200 : 404, { 'content-type': TYPES[extname(path) || '.html'] ?? '' })
         .end(file)
@@ -70,8 +84,9 @@ export async function startServer(t, scripts, seed) {
 
     const body = await text(request).catch(() => null)
     if (body === null) return
-    const fault = state.isDown ? REFUSALS[random(REFUSALS.length)] : plan.shift()
-    if (!REFUSALS.includes(fault)) state.stored.push({ path, body })
+    const fault = state.refusal ?? (state.isDown ? REFUSALS[random(REFUSALS.length)] : plan.shift())
+    if (REFUSALS.includes(fault)) state.refused++
+    else state.stored.push({ path, body, user: request.headers.cookie?.replace('user=', '') })
     if (!fault) return void response.writeHead(204).end()
     state.faults.add(fault)
     FAULTS[fault](response)
