@@ -103,7 +103,7 @@ const TEST_RUNNER = ['wasm-bindgen-test-runner']
 function bindgenTool(names, flags) {
   const tool = RELEASES.bindgen
   const name = names[names.length - 1]
-  /** @type {Source} */
+  /** @param {string} folder */
   async function compile(folder) {
     const target = join(folder, 'target')
     say(`compiling ${name} instead (about 1 min on 2 cores)`)
@@ -137,7 +137,7 @@ const PIP = ['python3', '-m', 'pip']
 
 export async function ruff() {
   const [, version] = /^required-version = "==(.+)"/m.exec(await readFile(join(ROOT, 'ruff.toml'), 'utf8')) ?? []
-  /** @type {Source} */
+  /** @param {string} folder */
   async function fromPyPI(folder) {
     const wheel = join(folder, 'pip')
     await systemPackages({ name: 'pip', isInstalled: () => outputOf([...PIP, '--version']), apt: 'python3-pip' })

@@ -126,7 +126,7 @@ async function fillOrders(cluster, until) {
   const producer = cluster.kafka().producer()
   const { outbox, idOf, answered, delivered, failed, waiting } = await outboxOf(cluster, 'orders', until)
   const send =
-    (key, value, headers = { by: '안나' }) =>
+    (key, value, headers = /** @type {object} */ ({ by: '안나' })) =>
     () =>
       producer.send({ topic: 'orders', messages: [{ key, value, headers, ...(key === null && { partition: 0 }) }] })
 
@@ -179,18 +179,19 @@ const plain = ({ id, key, value, headers, tries, error }) =>
   JSON.parse(JSON.stringify({ id, key, value, headers, tries, error: error?.message }))
 
 /** The order of different keys is not promised. */
-const byKey = (records) => ({ ...Object.groupBy(records, ({ key }) => key) })
+const byKey = (records) => Object.fromEntries(records.map(({ key }) => [key, records.filter((one) => one.key === key)]))
 
 /** What an outbox shows and sends when its server is back, and then after a retry of each failed record. */
 async function drain(cluster, topic, until) {
-  const server = Promise.withResolvers()
+  let comeBack
+  const server = new Promise((resolve) => (comeBack = resolve))
   const received = []
-  const send = (records) => server.promise.then(() => received.push(...records.map(plain)) > 0)
+  const send = (records) => server.then(() => received.push(...records.map(plain)) > 0)
   const outbox = await upstream(cluster, topic, { send })
   const failed = (await outbox.failed()).map(plain)
   const { waiting, failed: failedCount } = outbox.getSnapshot()
 
-  server.resolve()
+  comeBack()
   await until(`nothing waits in ${topic}`, () => outbox.getSnapshot().waiting === 0)
   const sent = byKey(received.splice(0))
 
