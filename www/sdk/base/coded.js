@@ -12,7 +12,9 @@ const END_LENGTH = 300
  * @param {string} text
  */
 export const shortened = (text) =>
-  text?.length > MESSAGE_MAX ? `${text.slice(0, END_LENGTH)}…${text.slice(-END_LENGTH)}`.toWellFormed() : text
+  text?.length > MESSAGE_MAX
+    ? `${text.slice(0, END_LENGTH)}…${text.slice(-END_LENGTH)}`.replace(/\p{Surrogate}/gu, '')
+    : text
 
 /**
  * @param {string} code stable, unlike the sentence

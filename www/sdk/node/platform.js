@@ -33,12 +33,15 @@ export async function compile(given) {
   const file = given ?? wasmFile()
   const path = String(file).startsWith('file:') ? new URL(file) : file
   // An asynchronous read would wait behind the program's own work in Node's thread pool.
-  const bytes = await Promise.try(() => readFileSync(path)).catch((error) => {
+  let bytes
+  try {
+    bytes = readFileSync(path)
+  } catch (error) {
     throw new TabmqStartError(
       `${file} could not be read: ${error.message}. If a bundler has moved the package, leave 'tabmq' out of the bundle, or set wasmUrl to where ${WASM_NAME} is.`,
       { cause: error },
     )
-  })
+  }
   return WebAssembly.compile(bytes).catch((error) => {
     throw new TabmqStartError(`${file} is not ${WASM_NAME}: ${error.message}`, { cause: error })
   })

@@ -26,12 +26,14 @@ export async function checkDefinitions(cluster, files, { snapshot, topics, rabbi
     if (loadsQueues && !(await snapshot?.restore(trial).catch(() => undefined))) return
 
     // A topic can be a stream's, so the trial needs those that the files may name.
-    const names = [...topics, ...(snapshot?.topics ?? [])]
-      .map(({ topic }) => topic)
-      .concat(...cluster.model.topics.keys())
+    const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
+    const names = await admin.listTopics().finally(() => admin.disconnect())
+    for (const { topic } of [...topics, ...(snapshot?.topics ?? [])]) names.push(topic)
     const named = [...new Set(names)].filter((name) => files.some(({ text }) => text.includes(`"${name}"`)))
-    const admin = trial.kafka().admin()
-    await admin.createTopics({ topics: named.map((topic) => ({ topic })) })
+    await trial
+      .kafka()
+      .admin()
+      .createTopics({ topics: named.map((topic) => ({ topic })) })
 
     const queues = await openQueues(trial)
     if (isStored) {
