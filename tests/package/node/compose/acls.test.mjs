@@ -341,6 +341,7 @@ test("a snapshot's rules hold after --load and at the control port, unless --ins
   }
 
   const refused = tabmq(t, '--port', '0', ...flags)
+  await until('the command has refused', () => refused.child.exitCode !== null)
   await refused.closed
   assert.match(
     refused.printed.err,
