@@ -230,9 +230,9 @@ test('another authorizer keeps the ports closed, until --insecure-ports opens th
 
   const folder = ['--data-dir', folderWith(t, {})]
   flags.push('--config', 'allow.everyone.if.no.acl.found=true')
-  const opened = await start(t, ...flags, ...folder, '--insecure-ports', '--topic', 'orders')
+  const opened = await start(t, ...flags, ...folder, '--insecure-ports', '--topic', 'orders', '--registry-port', '0')
   const { at, printed } = opened
-  assert.match(at['Kafka SASL_PLAINTEXT'], /^127\.0\.0\.1:/)
+  for (const port of ['Kafka SASL_PLAINTEXT', 'schema registry']) assert.match(at[port], /^127\.0\.0\.1:/, port)
   await clientAt(t, at['Kafka SASL_PLAINTEXT'], 'a').send('orders')
   assert.match(printed.err, /is open without its access rules, for this machine only/)
 

@@ -16,7 +16,7 @@ import {
   superUsersIn,
 } from '../../base/index.js'
 import { ensureStartTopics } from '../../cluster/index.js'
-import { controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
+import { THIS_MACHINE, controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
 import { serveUi } from '../ui.js'
 import { CommandError, helpOf, refuse, wrong } from '../../tools/index.js'
@@ -378,7 +378,13 @@ async function runCluster() {
   const registry = await startRegistry(
     cluster,
     plan,
-    { ...flags, port: registryPort, origins: values.origin, needsFreePort },
+    {
+      ...flags,
+      ...(skipsAuthorizer && !isLoopback(host) && { host: THIS_MACHINE }),
+      port: registryPort,
+      origins: values.origin,
+      needsFreePort,
+    },
     kafkaRealm,
   )
   const registryUrls = { registryUrl: registry.url }
