@@ -121,7 +121,10 @@ pub(crate) fn log_in(
     };
     let (user, password) = login.ok_or_else(|| Code::SYNTAX_ERROR.because("invalid response"))?;
     let rights_of = |user| Rights::of(user, &password, port, queues);
-    match std::str::from_utf8(&user).ok().and_then(|user| Some((user, rights_of(user)?))) {
+    match std::str::from_utf8(&user)
+        .ok()
+        .and_then(|user| Some((user, rights_of(user)?)))
+    {
         Some((user, rights)) => Ok((user.into(), rights)),
         None => {
             let cause = match port {
