@@ -524,7 +524,7 @@ impl Broker {
     }
 
     /// Sets the message with which records are refused while the storage is full
-    /// (`Input::StorageFull`).
+    /// (`Input::StorageFull`). It must contain `tabmq_protocol::error::IS_FULL`.
     pub fn set_storage_full_message(&mut self, message: String) {
         self.replicas.set_storage_full_message(message);
     }

@@ -211,6 +211,10 @@ impl ErrorCode {
     }
 }
 
+/// `KAFKA_STORAGE_ERROR` stands for a full storage and for one that fails. With a full one, the
+/// message of tabmq's brokers has these words.
+pub const IS_FULL: &str = "is full";
+
 /// Kafka's name of an error, such as `NOT_LEADER_OR_FOLLOWER`.
 pub fn wire_name(error: ErrorCode) -> String {
     let mut name = String::new();

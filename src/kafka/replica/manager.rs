@@ -149,7 +149,7 @@ impl ReplicaManager {
 
     /// Sets the message with which records are refused while the storage is full.
     pub fn set_storage_full_message(&mut self, message: String) {
-        self.replicas.storage_full_message = Some(message);
+        self.replicas.storage_full_message = message;
     }
 
     /// This broker's configs changed.

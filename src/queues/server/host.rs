@@ -86,7 +86,8 @@ pub enum State {
     Loading,
     /// It serves clients.
     Running,
-    /// It serves consumers, but publishers wait: `diskFull`, `unavailable` or `lowMemory`.
+    /// It serves consumers, but publishers wait: `diskFull`, `storageFailed`, `unavailable` or
+    /// `lowMemory`.
     Blocked(&'static str),
     /// Another server has the journal, or the journal was deleted. This one has ended.
     Fenced,

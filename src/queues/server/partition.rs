@@ -7,7 +7,7 @@ use tabmq_base::types::{BrokerId, TopicName, Uuid};
 use tabmq_client::net::{Lane, Net, Tag};
 use tabmq_client::{ClientError, NetError};
 use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
-use tabmq_protocol::error::wire_name;
+use tabmq_protocol::error::{IS_FULL, wire_name};
 use tabmq_protocol::marker::{TxnMarker, is_filler};
 use tabmq_protocol::messages::delete_records_request::{
     DeleteRecordsPartition, DeleteRecordsTopic,
@@ -279,6 +279,23 @@ pub(crate) fn produced(answer: RequestResult) -> Result<i64, Failure> {
         .next();
     let result = result.ok_or_else(Failure::incomplete)?;
     Failure::check(result.error_code).map(|()| result.base_offset)
+}
+
+/// True if a Produce response says that a broker's storage is full.
+pub(crate) fn says_storage_is_full(answer: &RequestResult) -> bool {
+    let Ok(Response::Produce(body)) = answer else {
+        return false;
+    };
+    body.responses
+        .iter()
+        .flat_map(|topic| &topic.partition_responses)
+        .filter(|result| result.error_code == ErrorCode::KafkaStorageError.code())
+        .any(|result| {
+            result
+                .error_message
+                .as_ref()
+                .is_some_and(|it| it.contains(IS_FULL))
+        })
 }
 
 /// Reads a ListOffsets response. The offset is -1 if no record is as late as the timestamp.

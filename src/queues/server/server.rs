@@ -22,7 +22,7 @@ use crate::clock::Clock;
 use crate::emptying::{self, Emptying};
 use crate::handler::Block;
 use crate::host::{Input, Options, Output, Sharing, SocketId, State};
-use crate::journal::{Damage, FatalError, Journal, Stall};
+use crate::journal::{Damage, FatalError, Journal, Stall, StorageFault};
 use crate::progress;
 use crate::protocol::Peer;
 use crate::requests::{Requests, unavailable};
@@ -626,10 +626,10 @@ impl Server {
             }
 
             let is_blocked = current_block(&self.journal, queues, self.alarm).is_some();
-            let is_full = matches!(self.journal.stall(), Some(Stall::DiskFull));
+            let fault = self.journal.storage_fault();
             if self.topics.serve(now, queues)
                 || self.sockets.serve_notices(queues)
-                || self.sockets.serve_jobs(now, is_blocked, is_full, queues)
+                || self.sockets.serve_jobs(now, is_blocked, fault, queues)
                 || self.clock.step(queues)
             {
                 continue;
@@ -676,7 +676,7 @@ impl Server {
         };
         let is_done = |queues: &Queues| match self.journal.stall() {
             None => is_committed(queues),
-            Some(Stall::DiskFull) => !queues.has_removals(),
+            Some(Stall::Storage(_)) => !queues.has_removals(),
             Some(Stall::Unavailable) => true,
         };
 
@@ -761,7 +761,8 @@ fn report_state(
     outputs: &mut VecDeque<Output>,
 ) {
     let reason = match stall {
-        Some(Stall::DiskFull) => Some("diskFull"),
+        Some(Stall::Storage(StorageFault::Full)) => Some("diskFull"),
+        Some(Stall::Storage(StorageFault::Failing)) => Some("storageFailed"),
         _ if alarm.is_some_and(|alarm| alarm.reason == LOW_ON_MEMORY) => Some("lowMemory"),
         Some(Stall::Unavailable) => Some("unavailable"),
         None => None,
@@ -787,7 +788,8 @@ fn current_block(journal: &Journal, queues: &Queues, alarm: Option<Block>) -> Op
 
     let is_behind = queues.uncommitted_bytes() > UNCOMMITTED_BYTES_MAX;
     let (reason, is_alarm) = match journal.stall() {
-        Some(Stall::DiskFull) => ("low on disk", true),
+        Some(Stall::Storage(StorageFault::Full)) => ("low on disk", true),
+        Some(Stall::Storage(StorageFault::Failing)) => ("storage failure", true),
         _ if queues.transient_bytes() > transient_bytes_max => (LOW_ON_MEMORY, true),
         Some(Stall::Unavailable) if is_behind => ("journal unavailable", true),
         _ if is_behind => ("flow", false),

@@ -13,6 +13,7 @@ use tabmq_queues::{ConnectionId, PortUsers, Queues, SessionId};
 use crate::handler::Block;
 use crate::host::{Output, SocketId, WINDOW_BYTES};
 use crate::jobs::Roster;
+use crate::journal::StorageFault;
 use crate::protocol::{Peer, Protocol};
 
 /// The most sockets. Another one is closed at once.
@@ -361,7 +362,7 @@ impl Sockets {
         &mut self,
         now: Instant,
         is_blocked: bool,
-        is_full: bool,
+        fault: Option<StorageFault>,
         queues: &mut Queues,
     ) -> bool {
         let mut has_worked = false;
@@ -378,7 +379,7 @@ impl Sockets {
             };
 
             let was_open = jobs.jobs_name().is_some();
-            has_worked |= jobs.serve(now, is_blocked, is_full, queues);
+            has_worked |= jobs.serve(now, is_blocked, fault, queues);
             news.extend(jobs.take_notices());
             self.awaits_removal |= std::mem::take(&mut jobs.awaits_removal);
 

@@ -195,7 +195,7 @@ test('jobs', { timeout: 180_000 }, async (t) => {
 
   await part('a full disk rejects add, and the job does not run later', async (jobs) => {
     cluster.injectFault({ api: 'Produce', topic: '__queues', error: 'KAFKA_STORAGE_ERROR', count: 'always' })
-    for (const data of ['under way', 'later']) await assert.rejects(jobs.add(data), /the storage is full/)
+    for (const data of ['under way', 'later']) await assert.rejects(jobs.add(data), /the storage fails/)
     cluster.clearFaults()
     await until('there is room', () => queues.state === 'running')
     await jobs.add('stored')

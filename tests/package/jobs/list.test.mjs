@@ -249,7 +249,7 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
     await shows(jobs, 'a failed 1')
     await worker.close()
     cluster.injectFault({ api: 'Produce', topic: '__queues', error: 'KAFKA_STORAGE_ERROR', count: 'always' })
-    await assert.rejects(jobs.add(2), /the storage is full/)
+    await assert.rejects(jobs.add(2), /the storage fails/)
     assert.deepEqual([await jobs.retry('a'), await jobs.add(3, { id: 'a' })], [true, 'a'])
     assert.equal(await new Promise((resolve) => jobs.work(({ data }) => resolve(data))), 1)
     cluster.clearFaults()

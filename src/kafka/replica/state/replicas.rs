@@ -14,6 +14,7 @@ use tabmq_effects::{RequestId, StorageUser, Turn};
 use tabmq_log::PartitionLog;
 use tabmq_log::io::{IoId, IoOp};
 use tabmq_protocol::ErrorCode;
+use tabmq_protocol::error::IS_FULL;
 
 use super::directory::{Directory, is_internal};
 use super::isr::IsrChanges;
@@ -161,7 +162,7 @@ pub(crate) struct Replicas {
     /// `follower::tail`.
     pub(crate) tail_bytes: usize,
     /// The error message for records that are refused because the storage is full.
-    pub(crate) storage_full_message: Option<String>,
+    pub(crate) storage_full_message: String,
     /// Set when other brokers must take over this broker's leaderships.
     pub(crate) steps_aside: bool,
 }
@@ -186,7 +187,7 @@ impl Replicas {
             storage_full: false,
             reclaim: Reclaim::default(),
             tail_bytes: 0,
-            storage_full_message: None,
+            storage_full_message: format!("The storage {IS_FULL}."),
             steps_aside: false,
         }
     }

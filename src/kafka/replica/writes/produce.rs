@@ -243,9 +243,8 @@ pub(crate) fn append(
         .get(&log)
         .is_some_and(|it| leader_refuses(replicas, it, records.bytes()))
     {
-        let message = replicas.storage_full_message.clone();
         return Err(Refusal {
-            message,
+            message: Some(replicas.storage_full_message.clone()),
             ..ErrorCode::KafkaStorageError.into()
         });
     }

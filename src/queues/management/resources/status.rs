@@ -129,7 +129,7 @@ pub(crate) fn node(call: &Call, name: &str) -> Reply<Json> {
         "running": true,
         "being_drained": false,
         "mem_alarm": call.blocked.map(alarm) == Some("memory"),
-        "disk_free_alarm": call.blocked.map(alarm) == Some("disk"),
+        "disk_free_alarm": call.blocked == Some("diskFull"),
         "partitions": Vec::<Json>::new(),
         "cluster_links": Vec::<Json>::new(),
         "enabled_plugins": PLUGINS,

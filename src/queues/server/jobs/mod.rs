@@ -19,19 +19,19 @@ use tabmq_queues::{
 };
 
 use crate::host::WINDOW_BYTES;
+use crate::journal::StorageFault;
 use frame::{Op, Request, Response};
 pub(crate) use roster::Roster;
 use watch::{Notice, Watch};
 
 const FAILURE: &str = "x-job-failure";
-const FULL: &str = "the storage is full";
 /// The client keeps its unanswered requests far below this.
 const INPUT_BYTES_MAX: usize = 64 << 20;
 
 /// What a reply confirms.
 #[derive(Debug, Clone)]
 enum Write {
-    /// A new job. Its id is kept to remove it again if the disk turns out to be full.
+    /// A new job. Its id is kept to remove it again if the storage refuses it.
     Added(String),
     /// No new job, because one with the same id exists.
     Found,
@@ -118,7 +118,7 @@ impl Connection {
         &mut self,
         now: Instant,
         is_blocked: bool,
-        is_full: bool,
+        fault: Option<StorageFault>,
         queues: &mut Queues,
     ) -> bool {
         // If a queue was deleted, the client connects again, which declares it.
@@ -135,7 +135,7 @@ impl Connection {
                 matches!(request.op, Op::Add | Op::Fail | Op::Retry | Op::Unused);
             let call = request.call;
             let returns_jobs = matches!(request.op, Op::Failed | Op::List);
-            if waits_for_journal && is_blocked && !is_full
+            if waits_for_journal && is_blocked && fault.is_none()
                 || returns_jobs && self.output.len() > WINDOW_BYTES
             {
                 self.next = Some(request);
@@ -143,7 +143,7 @@ impl Connection {
             }
 
             has_worked = true;
-            if let Err(error) = self.carry_out(now, request, is_full, queues) {
+            if let Err(error) = self.carry_out(now, request, fault, queues) {
                 self.send(&Response::Refusal {
                     call,
                     reason: &error.text,
@@ -151,7 +151,7 @@ impl Connection {
             }
         }
 
-        self.reply(is_full, queues);
+        self.reply(fault, queues);
         has_worked |= self.follow_pause(now, queues);
         self.watch(now, queues) || has_worked
     }
@@ -284,7 +284,7 @@ impl Connection {
         &mut self,
         now: Instant,
         mut request: Request,
-        is_full: bool,
+        fault: Option<StorageFault>,
         queues: &mut Queues,
     ) -> Result<(), Error> {
         let call = request.call;
@@ -307,16 +307,18 @@ impl Connection {
 
         // A retry needs no room: the job runs from memory, and is stored as a failed one until it
         // is done.
-        let lacks_room = match request.op {
-            Op::Add | Op::Fail => is_full,
-            Op::Retry => is_full && !JobQueue::may_move(queues),
+        let fault = fault.filter(|_| match request.op {
+            Op::Add | Op::Fail => true,
+            Op::Retry => !JobQueue::may_move(queues),
             _ => false,
-        };
+        });
+        if let Some(fault) = fault {
+            return Err(ErrorKind::Exhausted.because(reason_of(fault)));
+        }
         self.awaits_removal |=
             matches!(request.op, Op::Remove | Op::Cancel | Op::Clear | Op::Unused);
 
         match request.op {
-            _ if lacks_room => return Err(ErrorKind::Exhausted.because(FULL)),
             Op::Add => {
                 let Request {
                     id,
@@ -494,26 +496,27 @@ impl Connection {
         })
     }
 
-    /// Sends the replies whose writes are stored. If the disk is full, a new job that isn't stored
-    /// is removed and refused. A move succeeds anyway, because the job is still stored in its old
-    /// queue.
-    fn reply(&mut self, is_full: bool, queues: &mut Queues) {
+    /// Sends the replies whose writes are stored. While the storage refuses, a new job that isn't
+    /// stored is removed and refused. A move succeeds anyway, because the job is still stored in
+    /// its old queue.
+    fn reply(&mut self, fault: Option<StorageFault>, queues: &mut Queues) {
         while let Some(PendingReply {
             commit,
             call,
             outcome: write,
         }) = self
             .writes
-            .pop_front_if(|it| is_full || it.commit.is_stored(queues))
+            .pop_front_if(|it| fault.is_some() || it.commit.is_stored(queues))
         {
-            let ok = match (write, commit.is_stored(queues)) {
+            let ok = match (write, fault.filter(|_| !commit.is_stored(queues))) {
                 (Write::Moved(ok), _) => ok,
-                (write, true) => matches!(write, Write::Added(_)),
-                (write, false) => {
+                (write, None) => matches!(write, Write::Added(_)),
+                (write, Some(fault)) => {
                     if let (Write::Added(id), Some(jobs)) = (write, &mut self.jobs) {
                         jobs.remove(queues, &id, true);
                     }
-                    self.send(&Response::Refusal { call, reason: FULL });
+                    let reason = reason_of(fault);
+                    self.send(&Response::Refusal { call, reason });
                     continue;
                 }
             };
@@ -555,5 +558,12 @@ impl Connection {
 
     fn send(&mut self, response: &Response) {
         frame::write(&mut self.output, response, &[]);
+    }
+}
+
+fn reason_of(fault: StorageFault) -> &'static str {
+    match fault {
+        StorageFault::Full => "the storage is full",
+        StorageFault::Failing => "the storage fails",
     }
 }

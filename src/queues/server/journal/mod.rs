@@ -56,8 +56,9 @@ pub(crate) use fatal::FatalError;
 pub(crate) use predecessor::{Predecessor, PredecessorQuery};
 pub(crate) use preflight::Preflight;
 
-/// A storage that refuses for this long is full. One failed write is repeated after a second.
-const DISK_FULL_AFTER: Duration = Duration::from_millis(1500);
+/// A storage that refuses for this long is full or broken. One failed write is repeated after a
+/// second.
+const STORAGE_STALL_AFTER: Duration = Duration::from_millis(1500);
 /// Without a commit for this long, the journal is unavailable. An election takes less.
 const UNAVAILABLE_AFTER: Duration = Duration::from_secs(15);
 /// After this long without a check of the tail, a server checks before it writes.
@@ -67,9 +68,16 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Stall {
     /// The storage of an in-sync replica refuses them.
-    DiskFull,
+    Storage(StorageFault),
     /// There is no leader, or too few replicas follow it.
     Unavailable,
+}
+
+/// Why a storage refuses writes. The journal treats both alike, but only one is cured by deleting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StorageFault {
+    Full,
+    Failing,
 }
 
 /// The Kafka client that loads, writes and trims the journal.
@@ -236,7 +244,7 @@ impl Journal {
 
         // Until the fence is committed the predecessor may write, whatever the brokers answer
         // meanwhile.
-        let stall = (!*has_fenced).then_some(Stall::DiskFull);
+        let stall = (!*has_fenced).then(|| storage_stall(writer));
         self.phase = Phase::Open(Box::new(OpenJournal {
             partition,
             tail,
@@ -277,8 +285,8 @@ impl Journal {
         open.removals.commit(queues, &mut open.tail);
 
         let stall = match writer.refusal(now) {
-            Some((ErrorCode::KafkaStorageError, time)) if time >= DISK_FULL_AFTER => {
-                Some(Stall::DiskFull)
+            Some((ErrorCode::KafkaStorageError, time)) if time >= STORAGE_STALL_AFTER => {
+                Some(storage_stall(writer))
             }
             _ => (writer.waited(now) >= UNAVAILABLE_AFTER).then_some(Stall::Unavailable),
         };
@@ -332,6 +340,14 @@ impl Journal {
         match &self.phase {
             Phase::Open(open) => open.stall,
             _ => None,
+        }
+    }
+
+    /// What is wrong with the storage, if that is why the journal takes no writes.
+    pub(crate) fn storage_fault(&self) -> Option<StorageFault> {
+        match self.stall()? {
+            Stall::Storage(fault) => Some(fault),
+            Stall::Unavailable => None,
         }
     }
 
@@ -412,11 +428,18 @@ impl Journal {
     }
 }
 
+fn storage_stall(writer: &Writer) -> Stall {
+    Stall::Storage(match writer.is_storage_full() {
+        true => StorageFault::Full,
+        false => StorageFault::Failing,
+    })
+}
+
 /// True if only trimming may let writes through again. Followers whose disks are full leave the
 /// ISR, and then the leader refuses for too few replicas.
 fn lacks_space(writer: &Writer, now: Instant) -> bool {
     match writer.refusal(now) {
-        Some((ErrorCode::KafkaStorageError, time)) => time >= DISK_FULL_AFTER,
+        Some((ErrorCode::KafkaStorageError, time)) => time >= STORAGE_STALL_AFTER,
         Some((ErrorCode::NotEnoughReplicas, _)) => writer.waited(now) >= UNAVAILABLE_AFTER,
         _ => false,
     }

@@ -20,7 +20,7 @@ use tabmq_queues::mutation::{Mutation, mutated};
 
 use super::fatal::FatalError;
 use super::records::{FENCE_KEY, Producer};
-use crate::partition::{Failure, LeaderAndEpoch, Partition, produced};
+use crate::partition::{Failure, LeaderAndEpoch, Partition, produced, says_storage_is_full};
 use crate::retry::RequestResult;
 
 const IN_FLIGHT_MAX: usize = 5;
@@ -88,6 +88,9 @@ pub(crate) struct Writer {
     /// The last error that a broker has given for the oldest batch, and the time when it first gave
     /// it.
     refusal: Option<(ErrorCode, Instant)>,
+    /// True if a broker has said since the last commit that its storage is full. The write that
+    /// finds it full fails like any other, so the last error alone does not tell.
+    is_storage_full: bool,
     /// How often the oldest batch has been given a new timestamp.
     redatings: u8,
 }
@@ -127,6 +130,7 @@ impl Writer {
             needs_epoch: false,
             waiting_since: now,
             refusal: None,
+            is_storage_full: false,
             redatings: 0,
         }
     }
@@ -287,6 +291,7 @@ impl Writer {
             return Ok(());
         };
 
+        self.is_storage_full |= says_storage_is_full(&answer);
         match produced(answer) {
             Ok(offset) => {
                 batch.is_committed = true;
@@ -360,6 +365,7 @@ impl Writer {
         self.pipelines_until = now + PIPELINE_IDLE_MAX;
         self.backoff = Backoff::default();
         self.refusal = None;
+        self.is_storage_full = false;
         self.waiting_since = now;
         self.redatings = 0;
         Some(batch.written)
@@ -409,6 +415,11 @@ impl Writer {
     /// The error with which brokers refuse the oldest batch, and for how long they have done so.
     pub(crate) fn refusal(&self, now: Instant) -> Option<(ErrorCode, Duration)> {
         self.refusal.map(|(error, since)| (error, now.since(since)))
+    }
+
+    /// True if a broker has said since the last commit that its storage is full.
+    pub(crate) fn is_storage_full(&self) -> bool {
+        self.is_storage_full
     }
 
     /// Moves the timeouts back, because a pause of this process is no failure of the brokers.

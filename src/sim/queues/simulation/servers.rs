@@ -87,6 +87,7 @@ impl Servers {
             State::Loading | State::Stopped => {}
             State::Running => drop(checker.ledger.ran_at.entry(id).or_insert(now)),
             State::Blocked("diskFull") => checker.reach("server blocked by a full disk"),
+            State::Blocked("storageFailed") => {}
             State::Blocked(_) => checker.reach("server blocked without a leader"),
             State::Fenced => {
                 checker.reach("server fenced");

@@ -1,6 +1,7 @@
 // A storage that fails costs only its own broker, and the console, the events and the health check say why.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -37,6 +38,7 @@ async function command(t, flags, { openFiles = 1024, env = {} } = {}) {
     kafka,
     amqpUrl,
     call,
+    printed: () => printed,
     warnings: () => printed.split('\n').filter((line) => line.startsWith('tabmq: broker ')),
   }
 }
@@ -169,6 +171,31 @@ test('a write whose flush fails is acknowledged only after one that succeeds, an
     disk.set({})
     await waiting
     assert.deepEqual((await valuesOf({ kafka: () => kafka }, 'orders')).map(String), ['a', 'b'], code)
+  }
+})
+
+test('publishers learn whether the disk fails or is full, and only a full one asks for deletions', async (t) => {
+  for (const [code, reason, warning, isFull] of [
+    ['EIO', 'storage failure', 'publishers are blocked (storageFailed)', false],
+    ['ENOSPC', 'low on disk', 'publishers are blocked (diskFull)', true],
+  ]) {
+    const disk = failingDisk(t)
+    const { amqpUrl, printed } = await command(t, ['--data-dir', scratch(t), '--amqp-port', '0'], disk)
+    const { connection, channel } = await client(t, amqpUrl)
+    await channel.assertQueue('orders')
+    const publish = () => channel.sendToQueue('orders', Buffer.from('tea'), { persistent: true })
+    const blocked = once(connection, 'blocked')
+
+    disk.set({ call: 'fdatasync', code })
+    publish()
+    await until('the block is reported', () => printed().includes('publishers are blocked'))
+    publish()
+    assert.deepEqual(await blocked, [reason])
+    assert.ok(printed().includes(String(warning)), printed())
+    assert.equal(/is full|purge|delete/.test(printed()), isFull, printed())
+
+    disk.set({})
+    await channel.waitForConfirms()
   }
 })
 

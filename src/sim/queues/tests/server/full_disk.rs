@@ -1,5 +1,6 @@
-//! A full disk blocks publishers, and consumers free it.
+//! A full disk blocks publishers, and consumers free it. One that fails is not called full.
 
+use tabmq_log::io::IoError;
 use tabmq_queue_server::{JOURNAL_TOPIC, SocketId, State};
 use tabmq_queue_sim::methods::*;
 use tabmq_queue_sim::{Harness, Method};
@@ -50,6 +51,29 @@ fn consumers_empty_the_queues_and_publishers_go_on() {
     h.run_for(SECOND);
     h.restart_server();
     assert_eq!(drain(&mut h), all(0..0));
+}
+
+#[test]
+fn a_failing_disk_is_not_called_full() {
+    let mut h = Harness::new(1, 1);
+    let socket = publisher(&mut h);
+    let server = h.host.newest();
+    let fail = |h: &mut Harness, error| {
+        let id = h.world.ids()[0];
+        h.world.storage_mut(id).unwrap().fail_writes(error);
+    };
+    fail(&mut h, Some(IoError::Other("EIO".into())));
+    publish(&mut h, socket, 0..1, 10);
+    wait_for_state(&mut h, server, State::Blocked("storageFailed"));
+    publish(&mut h, socket, 1..2, 10);
+    let blocked = h.next(socket, "connection.blocked", |one| one.channel == 0);
+    let reason = "storage failure".into();
+    assert_eq!(blocked.method, Method::ConnectionBlocked { reason });
+    assert_eq!(health(&mut h), "503 false false blocked");
+
+    fail(&mut h, None);
+    assert!(h.confirmed(socket, 2));
+    wait_for_state(&mut h, server, State::Running);
 }
 
 #[test]
