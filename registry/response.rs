@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use serde_json::json;
+use tabmq_base::excerpt::short_message;
 
 use crate::record::Record;
 
@@ -91,6 +92,11 @@ pub fn invalid_schema(reason: String) -> ApiError {
 
 impl From<ApiError> for Response {
     fn from(ApiError { code, message }: ApiError) -> Self {
+        // An incompatibility has a short sentence for each problem, and the user needs them all.
+        let message = match code {
+            Code::Incompatible => message,
+            _ => short_message(&message),
+        };
         let code = code as u32;
         let status = if code < 1000 { code } else { code / 100 };
         Self {

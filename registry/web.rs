@@ -1,6 +1,7 @@
 //! The registry's WebAssembly bindings. Errors are thrown as an `Error` with a sentence for the
 //! user.
 
+use tabmq_base::excerpt::short_message;
 use wasm_bindgen::prelude::*;
 
 use crate::format::{Import, Payload};
@@ -200,5 +201,5 @@ fn payload(bytes: &[u8], header: Option<Vec<u8>>) -> Result<Vec<u8>, JsError> {
 }
 
 fn or_js_error<T>(result: Result<T, String>) -> Result<T, JsError> {
-    result.map_err(|message| JsError::new(&message))
+    result.map_err(|message| JsError::new(&short_message(&message)))
 }

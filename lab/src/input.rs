@@ -2,6 +2,7 @@
 
 use std::fmt;
 use tabmq_base::coded::Coded;
+use tabmq_base::excerpt::short_message;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -26,8 +27,8 @@ pub type InputResult<T> = Result<T, InputError>;
 impl InputError {
     pub(crate) fn new(place: impl Into<String>, what: impl fmt::Display) -> Self {
         Self {
-            place: place.into(),
-            what: what.to_string(),
+            place: short_message(&place.into()),
+            what: short_message(&what.to_string()),
             coded: None,
         }
     }

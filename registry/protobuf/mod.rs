@@ -72,10 +72,10 @@ impl Schema {
                     .filter(|_| by_short_name.next().is_none())
             })
             .ok_or_else(|| {
-                brief(format!(
+                format!(
                     "The schema has no message {name}. It has {}.",
                     self.messages().join(", ")
-                ))
+                )
             })
     }
 
@@ -105,7 +105,7 @@ impl Schema {
     }
 
     fn read(text: &str, imports: &[Import]) -> Result<Self> {
-        let (file, implied) = compile::compile(text, imports).map_err(brief)?;
+        let (file, implied) = compile::compile(text, imports)?;
         let is_descriptor = implied.is_none();
         let bare = print::print(&file, &BTreeSet::new())?;
         let numbering = Numbering::new(&file, &implied.unwrap_or_default(), bare == text);
@@ -189,7 +189,7 @@ impl Format for Schema {
 
     fn encode(&self, json: &str, payload: Payload) -> Result<Vec<u8>> {
         let message = self.message(payload.message)?;
-        let mut bytes = encode::encode(&message, json).map_err(brief)?;
+        let mut bytes = encode::encode(&message, json)?;
         // Decoding the result finds missing required fields, and anything else that would make the
         // record unreadable.
         decode::decode(&message, &bytes, false)?;
@@ -215,12 +215,4 @@ fn declared(file: &FileDescriptor) -> impl Iterator<Item = MessageDescriptor> {
 /// The name without the package.
 fn local_name(message: &MessageDescriptor) -> &str {
     message.full_name()[message.package_name().len()..].trim_start_matches('.')
-}
-
-/// Shortens an error that quotes a long input.
-fn brief(mut error: String) -> String {
-    if let Some((end, _)) = error.char_indices().nth(500) {
-        error.replace_range(end.., "…");
-    }
-    error
 }

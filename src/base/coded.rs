@@ -7,6 +7,11 @@ use std::fmt;
 use serde::Serialize;
 use serde::ser::{SerializeStruct, Serializer};
 
+use crate::excerpt::excerpt;
+
+/// The most bytes of a value, which may be a user's input.
+const VALUE_BYTES_MAX: usize = 400;
+
 /// A stable code with its values, and the English sentence for them. Make one with
 /// [`coded!`](crate::coded!).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -43,7 +48,7 @@ impl Coded {
     ) -> Self {
         let values: Vec<_> = values
             .iter()
-            .map(|(name, value)| (*name, value.to_string()))
+            .map(|(name, value)| (*name, excerpt(&value.to_string(), VALUE_BYTES_MAX)))
             .collect();
         let mut text = String::new();
         // Every second part stood between braces, and is a name.

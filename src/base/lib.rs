@@ -6,6 +6,7 @@
 pub mod coded;
 pub mod config;
 pub mod event;
+pub mod excerpt;
 pub mod mutation;
 pub mod rng;
 pub mod sorted;

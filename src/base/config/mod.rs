@@ -93,7 +93,8 @@ pub enum ConfigError {
 }
 
 impl ConfigError {
-    fn coded(&self) -> Coded {
+    /// The error as a code with its values and its English sentence.
+    pub fn coded(&self) -> Coded {
         match self {
             ConfigError::Unknown { scope: "", name } => {
                 coded!("unknownConfig", "Unknown config name: {name}", name)

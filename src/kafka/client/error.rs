@@ -2,6 +2,7 @@
 
 use tabmq_base::coded;
 use tabmq_base::coded::Coded;
+use tabmq_base::excerpt::short_message;
 use tabmq_base::types::{TopicName, topic_name_fault};
 use tabmq_protocol::error::wire_name;
 use tabmq_protocol::{ApiKey, ErrorCode};
@@ -103,7 +104,7 @@ impl ClientError {
     pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
         Self {
             kind,
-            message: message.into(),
+            message: short_message(&message.into()),
             topic: None,
             partition: None,
             others: Vec::new(),

@@ -1,5 +1,7 @@
 //! Why a call on the queues was refused.
 
+use tabmq_base::excerpt::short_message;
+
 /// The kind of a refusal. Each protocol maps it to its own codes. The numbers below are AMQP's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ErrorKind {
@@ -33,7 +35,7 @@ impl ErrorKind {
     pub fn because(self, text: impl Into<String>) -> Error {
         Error {
             kind: self,
-            text: text.into(),
+            text: short_message(&text.into()),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Why a request was refused.
 
+use tabmq_base::excerpt::short_message;
 use tabmq_queues::ErrorKind;
 
 /// The exception that a Java client throws.
@@ -30,7 +31,7 @@ impl Exception {
     pub fn because(self, text: impl Into<String>) -> Error {
         Error {
             exception: self,
-            text: text.into(),
+            text: short_message(&text.into()),
         }
     }
 

@@ -3,6 +3,7 @@
 
 use std::rc::Rc;
 
+use tabmq_base::excerpt::excerpt;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Duration;
 use tabmq_base::types::{LogId, TopicId, TopicName};
@@ -30,15 +31,9 @@ pub(super) fn refused<T>(error: ErrorCode, message: impl Into<String>) -> Result
 }
 
 fn invalid_pattern(pattern: &str, reason: &str) -> Refusal {
-    let shown = &pattern[..pattern.floor_char_boundary(SHOWN_BYTES_MAX)];
-    let more = if shown.len() < pattern.len() {
-        "…"
-    } else {
-        ""
-    };
-    let message = format!(
-        "SubscribedTopicRegex `{shown}{more}` is not a valid regular expression: {reason}."
-    );
+    let shown = excerpt(pattern, SHOWN_BYTES_MAX);
+    let message =
+        format!("SubscribedTopicRegex `{shown}` is not a valid regular expression: {reason}.");
     (ErrorCode::InvalidRegularExpression, message)
 }
 

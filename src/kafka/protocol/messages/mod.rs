@@ -34,6 +34,7 @@ mod tests;
 mod transactions;
 
 use bytes::Bytes;
+use tabmq_base::excerpt::{MESSAGE_BYTES_MAX, short_message};
 use uuid::Uuid;
 
 use super::codec::{Codec, Field, Message, Record};
@@ -57,6 +58,13 @@ fn empty<T: Default>() -> Option<T> {
 /// True if a field has this value.
 fn is<T: PartialEq>(field: &T, value: T) -> bool {
     *field == value
+}
+
+/// An error's message may quote a text of the request, and be too long even for its length field.
+fn shorten(message: &mut Option<StrBytes>) {
+    if let Some(long) = message.as_mut().filter(|it| it.len() > MESSAGE_BYTES_MAX) {
+        *long = short_message(long).into();
+    }
 }
 
 macro_rules! message {
@@ -92,6 +100,7 @@ macro_rules! message {
 
                 impl Record for $name {
                     fn fields(&mut self, _codec: &mut Codec) {
+                        $(message!(@shorten $field (self.$field));)*
                         $(message!(@field _codec (self.$field) $($($attributes)+)?);)*
                     }
 
@@ -114,6 +123,8 @@ macro_rules! message {
     };
     (@flexible never) => { i16::MAX };
     (@flexible $since:literal) => { $since };
+    (@shorten error_message ($field:expr)) => { shorten(&mut $field) };
+    (@shorten $other:ident ($field:expr)) => {};
     (@default) => { Default::default() };
     (@default $default:expr) => { $default };
     (@field $codec:ident ($field:expr)) => { $codec.field(0, i16::MAX, &mut $field) };

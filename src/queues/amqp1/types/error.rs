@@ -1,5 +1,7 @@
 //! The errors that end a delivery, a link or a connection.
 
+use tabmq_base::excerpt::excerpt;
+
 use super::{Value, code};
 
 /// The conditions of the specification, without their prefix `amqp:`.
@@ -51,7 +53,7 @@ impl Error {
 
     pub(crate) fn to_value(&self) -> Value {
         // A description may quote a client's text, and the frame must fit the smallest limit.
-        let description = &self.description[..self.description.floor_char_boundary(400)];
+        let description = &excerpt(&self.description, 400);
         let condition = Value::symbol(["amqp:", self.condition.0].concat());
         let info = if self.info.is_empty() {
             Value::Null

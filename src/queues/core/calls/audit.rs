@@ -159,9 +159,8 @@ impl Queues {
             vhost,
         };
         if let Some(why) = policy.pattern_error() {
-            let text = format_args!(
-                "{owner} applies to nothing until you replace its pattern: {why:.500}"
-            );
+            let text =
+                format_args!("{owner} applies to nothing until you replace its pattern: {why}");
             self.warnings.add(INVALID_PATTERNS, owner.to_string(), text);
         }
 
@@ -194,9 +193,8 @@ impl Queues {
         };
         for (access, why) in permission.pattern_errors() {
             let right = access.as_str();
-            let text = format_args!(
-                "{owner} has no {right} access until you replace its pattern: {why:.500}"
-            );
+            let text =
+                format_args!("{owner} has no {right} access until you replace its pattern: {why}");
             self.warnings
                 .add(INVALID_PATTERNS, format!("{owner} {right}"), text);
         }
@@ -217,8 +215,7 @@ impl Queues {
         };
         for (access, why) in permission.pattern_errors() {
             let right = format!("{} access to the topics of '{exchange}'", access.as_str());
-            let text =
-                format_args!("{owner} has no {right} until you replace its pattern: {why:.500}");
+            let text = format_args!("{owner} has no {right} until you replace its pattern: {why}");
             self.warnings
                 .add(INVALID_PATTERNS, format!("{owner} {right}"), text);
         }

@@ -73,7 +73,7 @@ pub(super) struct StepLimitReached;
 impl Program {
     pub(crate) fn new(text: &str) -> Result<Self, &'static str> {
         if text.len() > SIZE_MAX {
-            return Err("the expression is too large");
+            return Err("it is above the limit of 64 KiB");
         }
         let (node, groups) = syntax::parse(text)?;
         let mut program = Self {
@@ -160,7 +160,7 @@ impl Program {
             1
         };
         if self.size.max(self.instructions.len()) > SIZE_MAX {
-            return Err("the expression is too large");
+            return Err("with its repetitions written out, it is above the limit of 64 KiB");
         }
         match node {
             Node::Class(class) => {

@@ -5,6 +5,8 @@ mod syntax;
 
 use std::cell::Cell;
 
+use tabmq_base::excerpt::excerpt;
+
 use backtrack::{Program, StepLimitReached};
 
 /// A list of names may take `LIST_STEPS` steps, plus `LIST_STEPS_PER_BYTE` for each of its bytes.
@@ -41,7 +43,8 @@ impl Pattern {
     /// What is wrong with a stored expression.
     pub(crate) fn error(&self) -> Option<String> {
         let why = self.program.as_ref().err()?;
-        Some(format!("invalid regular expression '{}': {why}", self.text))
+        let text = excerpt(&self.text, 255);
+        Some(format!("invalid regular expression '{text}': {why}"))
     }
 
     /// The expression as it was given.

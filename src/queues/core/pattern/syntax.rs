@@ -144,7 +144,7 @@ impl<'a> Parser<'a> {
 
     fn choice(&mut self, depth: usize) -> Parsed {
         if depth > DEPTH_MAX {
-            return Err("groups are nested too deeply");
+            return Err("its groups are above the limit of 50 levels");
         }
         let mut choices = Vec::new();
         let mut sequence = Vec::new();

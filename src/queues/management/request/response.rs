@@ -1,6 +1,7 @@
 //! Responses, and RabbitMQ's forms of a refusal.
 
 use serde_json::{Value as Json, json};
+use tabmq_base::excerpt::short_message;
 use tabmq_queues::{Error, ErrorKind};
 
 /// A response.
@@ -20,7 +21,7 @@ impl Response {
     pub fn error(status: u16, error: &str, reason: impl AsRef<str>) -> Self {
         Self::json(
             status,
-            &json!({ "error": error, "reason": reason.as_ref() }),
+            &json!({ "error": error, "reason": short_message(reason.as_ref()) }),
         )
     }
 
