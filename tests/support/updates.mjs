@@ -75,7 +75,7 @@ export function testUpdateFrom(release, tabsOf, { closedFor, unsharedCode, refus
     const last = tabs[roles.indexOf('joined')]
     await album(last, 'add', 3)
     await hasAll(last, [1, 2, 3])
-    assert.deepEqual(await album(last, 'finishWork'), { sent: ['sending', 'lent'], likes: ['liked'] })
+    assert.deepEqual(await album(last, 'finishWork'), { sent: ['lent', 'sending'], likes: ['liked'] })
     assert.equal(await album(last, 'role'), 'owner')
 
     await album(last, 'destroy')

@@ -123,7 +123,7 @@ export async function finishWork() {
   await new Promise((done) => {
     const send = async (records) => {
       sent.push(...records.map(({ value }) => String(value)))
-      if (sent.includes('lent')) done(undefined)
+      if (sent.includes('sending') && sent.includes('lent')) done(undefined)
       return true
     }
     cluster.upstream({ topic: 'orders', send })
@@ -132,5 +132,5 @@ export async function finishWork() {
   const queues = await openQueues(cluster)
   const get = { count: 5, ackmode: 'ack_requeue_false', encoding: 'auto' }
   const { body } = await queues.api('POST', '/api/queues/%2F/likes/get', get)
-  return { sent, likes: body.map(({ payload }) => payload) }
+  return { sent: sent.toSorted(), likes: body.map(({ payload }) => payload) }
 }
