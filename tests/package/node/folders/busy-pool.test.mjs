@@ -28,7 +28,7 @@ test('a start, sends, jobs, confirms and a stop need no thread of the pool', { t
   let hasPoolAnswered = false
   fs.stat(dataDir, () => (hasPoolAnswered = true))
 
-  const cluster = await open(t, { brokers: 1, config: {}, dataDir, topics: ['orders'] })
+  const cluster = await open(t, { brokers: 1, config: {}, dataDir, topics: ['orders'], signal: t.signal })
   await sendTo(cluster.kafka().producer(), 'orders', 'small')
   await sendTo(cluster.kafka().producer(), 'orders', 'large'.repeat(100_000))
 

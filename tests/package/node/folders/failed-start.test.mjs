@@ -5,6 +5,7 @@ import { readdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { contentsOf, folderWith, scratch } from '../../../support/folders.mjs'
 import { defer, freePorts, open, sendTo, tabmq, until } from '../../../support/node.mjs'
@@ -79,7 +80,8 @@ test("a port that can't be opened leaves each byte of the folder as it was", asy
     [2, /--port/, '--port', '70000'],
   ]) {
     assert.match(await refusalOf(t, exitCode, '--data-dir', dataDir, ...CHANGES, ...flags), message)
-    assert.deepEqual(contentsOf(dataDir), before, flags.join(' '))
+    // A diff of the files would take minutes.
+    assert.ok(isDeepStrictEqual(contentsOf(dataDir), before), `${flags.join(' ')} has changed the folder`)
   }
 })
 
