@@ -47,7 +47,7 @@ impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl ToString) -> Self {
         Self {
             kind,
-            message: message.to_string(),
+            message: tabmq_base::excerpt::short_message(&message.to_string()),
             code: None,
             is_retriable: false,
             outcomes: Vec::new(),
@@ -65,13 +65,17 @@ impl Error {
 
     #[cfg(any(feature = "web", not(target_arch = "wasm32")))]
     pub(crate) fn of_config(cause: tabmq_base::config::ConfigError) -> Self {
+        let coded = cause.coded();
         let message = match cause {
             tabmq_base::config::ConfigError::ReadOnly { name } => {
                 format!("{name}: the cluster sets this config for each broker")
             }
-            cause => cause.to_string(),
+            _ => coded.text,
         };
-        Self::new(ErrorKind::InvalidInput, message)
+        Self {
+            code: Some(coded.code.into()),
+            ..Self::new(ErrorKind::InvalidInput, message)
+        }
     }
 
     /// The category of this error.

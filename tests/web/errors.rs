@@ -1,6 +1,8 @@
 //! Wrong options and calls after the close give errors that name their cause.
 
-use tabmq::{Cluster, Error, ErrorKind, Message, NewTopic, Record};
+use js_sys::Reflect;
+use tabmq::{Cluster, Error, ErrorKind, Message, NewTopic, Record, Verdict};
+use wasm_bindgen::JsValue;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::support::{fails, until};
@@ -18,7 +20,9 @@ async fn wrong_options_are_named() {
             builder().topic_with(NewTopic::new("orders", 1).replicas(2)),
             "replicas",
         ),
+        (builder().topic("orders", u32::MAX), "topics: partitions: "),
         (builder().config("no.such.config", 1), "no.such.config"),
+        (builder().config("no.such.config", 1), "unknownConfig"),
         (builder().config("node.id", 5), "node.id: the cluster sets"),
     ] {
         fails(builder.open().await, ErrorKind::InvalidInput, words);
@@ -109,6 +113,74 @@ async fn wrong_calls_and_calls_after_the_close_are_refused() -> Result<(), Error
     }
     assert!(consumer.next().await.is_none());
     cluster.close().await
+}
+
+#[wasm_bindgen_test]
+async fn the_texts_of_an_app_and_the_codes_of_errors_cross_javascript_unchanged()
+-> Result<(), Error> {
+    const TEXT: &str = "groupId: missing, see frameworks.md in the package";
+    let cluster = Cluster::builder("texts")
+        .in_memory()
+        .test_profile()
+        .open()
+        .await?;
+    let producer = cluster.producer();
+
+    let quoting = NewTopic::new("prices", 1).config("retention.ms", TEXT);
+    fails(
+        cluster.admin().create_topic(quoting).await,
+        ErrorKind::Kafka,
+        TEXT,
+    );
+
+    let too_large = producer
+        .send(Record::to("orders").value(vec![0; 2 << 20]))
+        .await
+        .unwrap_err();
+    let thrown = JsValue::from(too_large.clone());
+    for field in ["code", "type"] {
+        assert_eq!(
+            Reflect::get(&thrown, &field.into()).unwrap(),
+            "MESSAGE_TOO_LARGE"
+        );
+    }
+
+    // What `send` returns comes back through JavaScript, as the error of the outbox's state.
+    let shown = async |topic: &str, result: Result<Verdict, JsValue>| {
+        let outbox = cluster
+            .outbox(topic)
+            .start(async move |_| result.clone())
+            .await?;
+        producer.send(Record::to(topic).value("tea")).await?;
+        Ok::<_, Error>(until("the error is shown", async || outbox.state().error).await)
+    };
+    assert_eq!(
+        shown("retry", Ok(Verdict::Retry(TEXT.into())))
+            .await?
+            .to_string(),
+        TEXT
+    );
+    assert_eq!(shown("text", Err(TEXT.into())).await?.to_string(), TEXT);
+    assert_eq!(shown("kafka", Err(thrown)).await?, too_large);
+    let invalid = cluster
+        .consumer("")
+        .subscribe(["orders"])
+        .await
+        .unwrap_err();
+    assert_eq!(shown("option", Err(invalid.clone().into())).await?, invalid);
+    cluster.close().await
+}
+
+#[wasm_bindgen_test]
+fn an_error_quotes_only_a_part_of_a_long_value() -> Result<(), Error> {
+    let record = Record::to("orders").json(&"x".repeat(1 << 20))?;
+    let message = Message::from(record).json::<u8>().unwrap_err().to_string();
+    assert!(
+        message.len() <= 1000 && message.contains("expected u8"),
+        "{}",
+        message.len()
+    );
+    Ok(())
 }
 
 #[wasm_bindgen_test]

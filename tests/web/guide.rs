@@ -6,6 +6,8 @@ use tabmq::{Cluster, Error, Message, NewTopic, Profile, Record, Verdict};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_test::wasm_bindgen_test;
 
+use crate::support::until;
+
 #[wasm_bindgen_test]
 #[rustfmt::skip]
 async fn the_samples_of_the_guide_run() -> Result<(), Error> {
@@ -42,7 +44,7 @@ async fn the_samples_of_the_guide_run() -> Result<(), Error> {
     assert_eq!(cluster.admin().group_offsets("audit", "carts").await?[0].lag(), Some(0));
     drop(consumer);
 
-    keep_a_table(&cluster).await?;
+    keep_a_table(17).await?;
     match cluster.admin().create_topic(NewTopic::new("orders", 3)).await {
         Err(error) if error.code() == Some("TOPIC_ALREADY_EXISTS") => {}
         result => result?,
@@ -52,23 +54,34 @@ async fn the_samples_of_the_guide_run() -> Result<(), Error> {
     let admin = cluster.admin();
     admin.create_topic(NewTopic::new("prices", 6).replicas(3).config("cleanup.policy", "compact")).await?;
 
-    let mut events = cluster.events();
     let leader = admin.partitions("prices").await?[0].leader.expect("the partition is online");
+    let mut events = cluster.events();
     cluster.kill(leader).await?;
-    while events.next().await.is_some_and(|event| event.kind() != "partitionChanged") {}
+    let new_leader = loop {
+        let event = events.next().await.expect("the cluster is open");
+        let is_ours = event.get("topic") == Some("prices".to_owned()) && event.get("partition") == Some(0);
+        match event.get::<i32>("leader") {
+            Some(elected) if event.kind() == "partitionChanged" && is_ours && elected != leader => break elected,
+            _ => {}
+        }
+    };
     cluster.start(leader).await?;
+    until("the new leader is listed", async || {
+        (admin.partitions("prices").await.ok()?[0].leader == Some(new_leader)).then_some(())
+    }).await;
 
     cluster.close().await
 }
 
 #[rustfmt::skip]
-async fn keep_a_table(cluster: &Cluster) -> Result<(), Error> {
+async fn keep_a_table(user_id: u32) -> Result<(), Error> {
     let send = async |_| Ok(Verdict::Delivered);
     let from_server = Todo { title: "Milk".into() };
 
     #[derive(serde::Serialize, serde::Deserialize)]
     struct Todo { title: String }
 
+    let cluster = Cluster::builder(format!("todos-{user_id}")).open().await?;
     let todos = cluster.table::<Todo>("todos").await?;
     let outbox = cluster.outbox("todos").mix_keys().start(send).await?;
 
@@ -77,6 +90,8 @@ async fn keep_a_table(cluster: &Cluster) -> Result<(), Error> {
     todos.put_local("9", &from_server).await?;               // shown, but not sent back
     outbox.flush().await?;                                   // the server has everything up to here
     assert_eq!(todos.get("7")?.unwrap().title, "Tea");
+
+    cluster.destroy().await?;                                // at the logout
     Ok(())
 }
 

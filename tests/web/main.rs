@@ -13,12 +13,14 @@
 //! - `queues`: an AMQP client publishes and consumes, through a queue server that is killed in
 //!   between.
 //!
-//! Except for `log`, they use `tabmq::Cluster` as an app would. `errors` shows how its calls fail.
-//! `broker`, `storage` and `turns` test the browser layer in detail.
+//! Except for `log`, they use `tabmq::Cluster` as an app would. `errors` shows how its calls fail,
+//! and `drops` what ends with a handle. `broker`, `storage` and `turns` test the browser layer in
+//! detail.
 #![cfg(target_arch = "wasm32")]
 
 mod backlog;
 mod broker;
+mod drops;
 mod election;
 mod errors;
 mod faults;

@@ -1,17 +1,20 @@
 //! An outbox delivers a table's changes through a Rust closure, and keeps those that are refused.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::future::pending;
 use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::try_join_all;
-use tabmq::{Cluster, Error, ErrorKind, Outbox, OutboxRequest, OutboxState, Record, Verdict};
+use tabmq::{
+    Cluster, Error, ErrorKind, NewTopic, Outbox, OutboxRequest, OutboxState, Profile, Record,
+    Verdict,
+};
 use wasm_bindgen_test::wasm_bindgen_test;
 use web_sys::{Response, ResponseInit};
 
-use crate::support::{fails, step, until};
+use crate::support::{fails, in_time, step, until};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
@@ -37,6 +40,76 @@ async fn an_outbox_delivers_the_changes_of_a_table() -> Result<(), Error> {
     while states.next().await.is_some() {}
     fails(outbox.flush().await, ErrorKind::Closed, "is closed");
     Ok(())
+}
+
+#[wasm_bindgen_test]
+async fn send_can_await_the_stop_of_its_outbox() -> Result<(), Error> {
+    let cluster = Cluster::builder("stop")
+        .in_memory()
+        .test_profile()
+        .open()
+        .await?;
+    let own = Rc::new(OnceCell::<Outbox>::new());
+    let stopping = Rc::downgrade(&own);
+    let has_gone_on = Rc::new(Cell::new(false));
+    let noted = Rc::clone(&has_gone_on);
+    let send = async move |_| {
+        stopping.upgrade().unwrap().get().unwrap().stop().await?;
+        noted.set(true);
+        Ok(Verdict::Retry("log in again".into()))
+    };
+    let outbox = cluster.outbox("orders").timeout(HOUR).start(send).await?;
+    own.set(outbox.clone()).unwrap();
+
+    let mut states = outbox.states();
+    cluster
+        .producer()
+        .send(Record::to("orders").value("tea"))
+        .await?;
+    in_time("the outbox stops", async {
+        while states.next().await.is_some() {}
+    })
+    .await;
+    assert!(has_gone_on.get());
+
+    let next = cluster
+        .outbox("orders")
+        .start(async |_| Ok(Verdict::Delivered))
+        .await?;
+    next.flush().await?;
+    assert_eq!(next.state().delivered, 1);
+    cluster.close().await
+}
+
+#[wasm_bindgen_test]
+async fn an_outbox_survives_the_leader_of_its_dead_letters() -> Result<(), Error> {
+    let builder = Cluster::builder("letters")
+        .in_memory()
+        .brokers(3)
+        .profile(Profile::Lab);
+    let cluster = builder
+        .topic_with(NewTopic::new("orders", 1).replicas(3))
+        .open()
+        .await?;
+    let start = || {
+        cluster
+            .outbox("orders")
+            .start(async |_| Ok(Verdict::Delivered))
+    };
+    let send = || cluster.producer().send(Record::to("orders").value("tea"));
+    let first = start().await?;
+    let letters = cluster.admin().partitions("dlq.orders").await?.remove(0);
+    assert_eq!(letters.replicas.len(), 3);
+
+    cluster.kill(letters.leader.unwrap()).await?;
+    send().await?;
+    in_time("the first outbox has sent", first.flush().into_future()).await?;
+    first.stop().await?;
+
+    send().await?;
+    let second = start().await?;
+    in_time("the second outbox has sent", second.flush().into_future()).await?;
+    cluster.close().await
 }
 
 async fn changes_arrive_in_few_requests(cluster: &Cluster) -> Result<(), Error> {

@@ -1,5 +1,8 @@
 //! What several subjects need: output, waiting, and values for JavaScript.
 
+use std::pin::pin;
+
+use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
 use js_sys::{Date, JSON};
 use tabmq::{Consumer, Error, ErrorKind, Message};
@@ -40,6 +43,14 @@ pub async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Option<T>) -> 
             "timed out after {TIMEOUT_MS} ms, waiting until {what}"
         );
         TimeoutFuture::new(20).await;
+    }
+}
+
+/// Awaits a future that a fault could keep waiting for ever.
+pub async fn in_time<T>(what: &str, future: impl Future<Output = T>) -> T {
+    match select(pin!(future), TimeoutFuture::new(TIMEOUT_MS)).await {
+        Either::Left((value, _)) => value,
+        Either::Right(_) => panic!("timed out after {TIMEOUT_MS} ms, waiting until {what}"),
     }
 }
 

@@ -1,7 +1,7 @@
 //! A cluster of three brokers, each in a Web Worker with its own IndexedDB database, with a
 //! producer and a consumer.
 
-use futures_util::{StreamExt, TryStreamExt};
+use futures_util::{FutureExt, StreamExt, TryStreamExt};
 use tabmq::{Cluster, Error, NewTopic, Record};
 use wasm_bindgen_test::wasm_bindgen_test;
 
@@ -166,6 +166,7 @@ async fn topics_are_created_grown_and_deleted_and_a_reset_restores_those_of_the_
         .await?;
     let admin = cluster.admin();
     let mut events = cluster.events();
+    assert!(events.next().now_or_never().is_none(), "no earlier events");
     admin
         .create_topic(NewTopic::new("prices", 2).config("cleanup.policy", "compact"))
         .await?;

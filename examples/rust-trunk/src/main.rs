@@ -20,6 +20,8 @@ struct Todo {
 
 fn main() {
     spawn(async {
+        // This app has no logins. With them, name the cluster after the user, so that nobody's
+        // changes are sent under the next login.
         let cluster = Cluster::builder("todos").open().await?;
         let todos = cluster.table("todos").await?;
         let outbox = cluster.outbox("todos").mix_keys().start(send).await?;

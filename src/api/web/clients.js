@@ -119,6 +119,8 @@ class Clients {
       if (events.push(event) > EVENTS_MAX) events.shift()
       wake()
     })
+    // The package's first listener gets the earlier events at once.
+    events.length = 0
     closed.addEventListener('abort', wake)
     return {
       take: () => events.shift() ?? (closed.aborted ? null : undefined),

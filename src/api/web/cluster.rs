@@ -24,8 +24,8 @@ use crate::error::Error;
 /// A cluster in a browser. Each broker runs in a Web Worker and stores its records in IndexedDB.
 ///
 /// Tabs that open the same name share one cluster, whether they use this crate or the npm package.
-/// Clones are cheap. The cluster closes when all clones, and all clients and streams made from
-/// them, have been dropped.
+/// Clones are cheap. The cluster closes when all clones, and all clients and streams of messages
+/// made from them, have been dropped.
 ///
 /// Clones are equal, and the type is `Send + Sync` unless the wasm is built with atomics, so it
 /// fits the context of Yew and Leptos.
@@ -197,10 +197,9 @@ impl Cluster {
         }
     }
 
-    /// Returns a stream of elections, rebalances and other events. The first stream also gets the
-    /// events since the cluster started.
+    /// Returns a stream of elections, rebalances and other events from now on.
     pub fn events(&self) -> Events {
-        Events::new(Arc::clone(&self.shared))
+        Events::new(&self.shared)
     }
 
     /// Waits until a group has at least this many consumers, and they will get every record that is

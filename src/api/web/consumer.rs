@@ -202,8 +202,8 @@ pub enum Position {
     Offset(i64),
 }
 
-/// Commits a [`Consumer`]'s messages in any order. A dropped consumer stays in its group until its
-/// committers are dropped too.
+/// Commits a [`Consumer`]'s messages in any order. A dropped consumer stays in its group until
+/// the messages that it has delivered are committed, or its committers are dropped too.
 #[derive(Clone)]
 pub struct Committer {
     client: Arc<Client>,

@@ -2,7 +2,6 @@
 
 use std::future::poll_fn;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use futures_core::Stream;
@@ -33,19 +32,17 @@ impl Event {
     }
 }
 
-/// A `futures::Stream` of events that ends when the cluster closes. It keeps the newest 10,000
-/// unread events.
+/// A `futures::Stream` of events that ends when the cluster closes. It does not keep the cluster
+/// open. It keeps the newest 10,000 unread events.
 pub struct Events {
     subscription: Subscription,
-    _shared: Arc<Shared>,
 }
 js::opaque_debug!(Events);
 
 impl Events {
-    pub(super) fn new(shared: Arc<Shared>) -> Self {
+    pub(super) fn new(shared: &Shared) -> Self {
         Self {
             subscription: Subscription::new(|wake| shared.clients.events(wake).ok()),
-            _shared: shared,
         }
     }
 

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
-use js_sys::{Array, Float64Array, Function, Promise, Reflect, Uint8Array};
+use js_sys::{Array, Float64Array, Function, Object, Promise, Reflect, Uint8Array};
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize};
 use wasm_bindgen::prelude::*;
@@ -63,7 +63,7 @@ extern "C" {
     #[wasm_bindgen(method, catch)]
     pub fn seek(this: &Reader, place: JsValue) -> Result<(), JsValue>;
     #[wasm_bindgen(method)]
-    pub fn abandon(this: &Reader);
+    pub fn release(this: &Reader);
     #[wasm_bindgen(method)]
     pub fn close(this: &Reader) -> Promise;
 
@@ -305,42 +305,75 @@ pub fn parsed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<i64, D::Erro
         .map_err(D::Error::custom)
 }
 
-/// Words in the package's errors, and what this API has in their place.
-const RUST_WORDS: [(&str, &str); 9] = [
+/// The names of the package's errors. An `Error` that becomes a `JsValue` gets the first of its
+/// kind.
+const KINDS: [(&str, ErrorKind); 8] = [
+    ("KafkaJSProtocolError", ErrorKind::Kafka),
+    ("TabmqOptionError", ErrorKind::InvalidInput),
+    ("TabmqStartError", ErrorKind::Start),
+    ("TabmqClusterInUseError", ErrorKind::Start),
+    ("TabmqClosedError", ErrorKind::Closed),
+    ("KafkaJSConnectionError", ErrorKind::Unavailable),
+    ("KafkaJSRequestTimeoutError", ErrorKind::Unavailable),
+    ("KafkaJSTimeout", ErrorKind::Unavailable),
+];
+
+const OUTCOMES: [(&str, SendOutcome); 3] = [
+    ("stored", SendOutcome::Stored),
+    ("failed", SendOutcome::Failed),
+    ("unknown", SendOutcome::Unknown),
+];
+
+/// How the package's errors about options begin, and what this API has in their place.
+const RUST_OPTIONS: [(&str, &str); 9] = [
     ("deadLetterTopic: ", "dead_letter_topic: "),
     ("groupId: ", "group: "),
     ("maxPollInterval: ", "max_poll_interval (in ms): "),
     ("maxRecords: ", "max_records: "),
     ("numPartitions: ", "partitions: "),
     ("replicationFactor: ", "replicas: "),
+    ("topics: numPartitions: ", "topics: partitions: "),
+    ("topics: replicationFactor: ", "topics: replicas: "),
     (
-        "a list of topic names or regular expressions",
-        "at least one topic name",
+        "topics: must be a list of topic names or regular expressions",
+        "topics: must be at least one topic name",
     ),
-    ("Set workerUrl to the URL of worker.js, or allow", "Allow"),
-    ("frameworks.md in the package", "rust.md"),
 ];
 
+/// Converts what was thrown by the package, or by the app's own code.
 pub fn error(thrown: &JsValue) -> Error {
     let text = |name| get(thrown, name).as_string();
-    let kind = match text("name").unwrap_or_default().as_str() {
-        _ if text("type").is_some() => ErrorKind::Kafka,
-        "TabmqOptionError" => ErrorKind::InvalidInput,
-        "TabmqStartError" | "TabmqClusterInUseError" => ErrorKind::Start,
-        "KafkaJSConnectionError" | "KafkaJSRequestTimeoutError" | "KafkaJSTimeout" => {
-            ErrorKind::Unavailable
-        }
-        _ => ErrorKind::Other,
+    // Other libraries' errors have a `type` too, such as `system`.
+    let kafka_code = text("type").filter(|code| !code.contains(char::is_lowercase));
+    let name = text("name").unwrap_or_default();
+    let kind = match KINDS.iter().find(|(known, _)| *known == name) {
+        _ if kafka_code.is_some() => ErrorKind::Kafka,
+        Some((_, kind)) => *kind,
+        None => ErrorKind::Other,
     };
-    let message = text("message").unwrap_or_else(|| format!("{thrown:?}"));
+    let message = text("message")
+        .or_else(|| thrown.as_string())
+        .unwrap_or_else(|| format!("{thrown:?}"));
     Error {
         kind,
-        message: RUST_WORDS
-            .iter()
-            .fold(message, |message, (js, rust)| message.replace(js, rust)),
-        code: text("type").or_else(|| get(&get(thrown, "coded"), "code").as_string()),
+        message: in_rust_terms(kind, message),
+        code: kafka_code.or_else(|| get(&get(thrown, "coded"), "code").as_string()),
         is_retriable: kind == ErrorKind::Unavailable || get(thrown, "retriable").is_truthy(),
         outcomes: outcomes_of(thrown),
+    }
+}
+
+/// Replaces only the package's own words. The rest of a message may be the app's text.
+fn in_rust_terms(kind: ErrorKind, message: String) -> String {
+    match kind {
+        ErrorKind::InvalidInput => RUST_OPTIONS
+            .iter()
+            .find_map(|(js, rust)| Some([rust, message.strip_prefix(js)?].concat()))
+            .unwrap_or(message),
+        ErrorKind::Start => message
+            .replace("Set workerUrl to the URL of worker.js, or allow", "Allow")
+            .replace("frameworks.md in the package", "rust.md"),
+        _ => message,
     }
 }
 
@@ -348,17 +381,48 @@ fn outcomes_of(thrown: &JsValue) -> Vec<SendOutcome> {
     let names = get(thrown, "outcomes")
         .dyn_into::<js_sys::Array>()
         .unwrap_or_default();
-    let outcome = |name: JsValue| match name.as_string().as_deref() {
-        Some("stored") => SendOutcome::Stored,
-        Some("failed") => SendOutcome::Failed,
-        _ => SendOutcome::Unknown,
+    let outcome = |name: JsValue| {
+        let known = OUTCOMES.iter().find(|(known, _)| name == *known);
+        known.map_or(SendOutcome::Unknown, |(_, outcome)| *outcome)
     };
     names.iter().map(outcome).collect()
 }
 
+/// Makes a JavaScript `Error` with the fields of the npm package's errors. Its `code` is that of
+/// [`Error::code`].
 impl From<Error> for JsValue {
     fn from(error: Error) -> Self {
-        js_sys::Error::new(&error.message).into()
+        let thrown = js_sys::Error::new(&error.message);
+        // A new object takes any field.
+        let set = |object: &JsValue, name: &str, value: JsValue| {
+            Reflect::set(object, &name.into(), &value).ok();
+        };
+
+        if let Some((name, _)) = KINDS.iter().find(|(_, kind)| *kind == error.kind) {
+            thrown.set_name(name);
+        }
+        set(&thrown, "retriable", error.is_retriable.into());
+
+        if let Some(code) = error.code() {
+            let coded = Object::new();
+            set(&coded, "code", code.into());
+            set(&coded, "values", Object::new().into());
+            set(&coded, "text", error.message.as_str().into());
+            set(&thrown, "coded", coded.into());
+            set(&thrown, "code", code.into());
+            if error.kind == ErrorKind::Kafka {
+                set(&thrown, "type", code.into());
+            }
+        }
+
+        if !error.outcomes.is_empty() {
+            let names = error.outcomes.iter().filter_map(|outcome| {
+                let (name, _) = OUTCOMES.iter().find(|(_, known)| known == outcome)?;
+                Some(JsValue::from(*name))
+            });
+            set(&thrown, "outcomes", names.collect::<Array>().into());
+        }
+        thrown.into()
     }
 }
 

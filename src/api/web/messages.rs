@@ -204,7 +204,7 @@ impl Stream for Messages {
 
 impl Drop for Messages {
     fn drop(&mut self) {
-        self.client.reader.abandon();
+        self.client.reader.release();
     }
 }
 

@@ -29,6 +29,10 @@ export class Reader {
   /** True from the delivery of a message until the app commits it or asks for the next. */
   #isWorking = false
   #isAbandoned = false
+  /** True once the app has dropped the stream. */
+  #isReleased = false
+  /** How many commits are under way. */
+  #commits = 0
   /** @type {unknown} */
   #error
   /** @type {Record<string, number[]>} */
@@ -66,6 +70,7 @@ export class Reader {
       // A late commit would move the offset of the partition's new member back.
       const assigned = new Set(this.assignment.map((place) => place.join('-')))
       for (const key of this.#delivered?.keys() ?? []) if (!assigned.has(key)) this.#delivered?.delete(key)
+      this.#leaveIfFinished()
     })
     consumer.on(consumer.events.REBALANCING, () => {
       this.#assignment = {}
@@ -235,6 +240,7 @@ export class Reader {
       if (at >= next) break
       known?.open.delete(at)
     }
+    this.#commits++
     try {
       await this.#consumer.commitOffsets([{ topic, topicId, partition, offset: String(next) }])
     } catch (error) {
@@ -248,6 +254,8 @@ export class Reader {
       const isOfBatch = batch?.topic === topic && batch.partition === partition && isOfTopic(place, batch)
       if (isOfBatch && Number(last?.offset) === offset) this.#isWorking = false
       this.#releaseIfDone()
+      this.#commits--
+      this.#leaveIfFinished()
     }
   }
 
@@ -261,6 +269,20 @@ export class Reader {
     this.#isAbandoned = true
     this.#held?.release()
     this.#held = null
+  }
+
+  /** The app has dropped the stream, but may still commit the messages that it has. */
+  release() {
+    this.#isReleased = true
+    this.abandon()
+    this.#leaveIfFinished()
+  }
+
+  /** A committer with nothing left to commit must not keep the partitions from the group. */
+  #leaveIfFinished() {
+    if (!this.#isReleased || !this.#delivered || this.#commits > 0) return
+    // Nobody is left to report a failure to.
+    if ([...this.#delivered.values()].every(({ open }) => open.size === 0)) this.close().catch(() => {})
   }
 
   async close() {

@@ -10,6 +10,11 @@ export class TableHandle {
   #topic
   #closed
   #track
+  /**
+   * One for each stream of changes.
+   * @type {Set<() => void>}
+   */
+  #wakes = new Set()
 
   /**
    * @param {Cluster} cluster
@@ -69,6 +74,7 @@ export class TableHandle {
       wake()
     })
     this.#closed.addEventListener('abort', wake)
+    this.#wakes.add(wake)
     return {
       take: () => {
         this.#checkRunning()
@@ -79,11 +85,13 @@ export class TableHandle {
       close: () => {
         unlisten()
         this.#closed.removeEventListener('abort', wake)
+        this.#wakes.delete(wake)
       },
     }
   }
 
   close() {
+    for (const wake of this.#wakes) wake()
     return this.#table.close()
   }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::marker::PhantomData;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, ready};
 
 use futures_core::Stream;
@@ -26,7 +26,7 @@ use crate::error::{Error, ErrorKind};
 /// Dropping its future does not cancel it. When it resolves, the row is stored, and this table has
 /// it.
 ///
-/// Clones are cheap and equal. The table closes when they and their streams have been dropped.
+/// Clones are cheap and equal. The table closes when they have been dropped.
 pub struct Table<T> {
     open: Arc<OpenTable>,
     row: PhantomData<fn(T) -> T>,
@@ -127,7 +127,7 @@ impl<T: Serialize + DeserializeOwned> Table<T> {
     pub fn changes(&self) -> Changes {
         Changes {
             subscription: Subscription::new(|wake| Some(self.open.handle.changes(wake))),
-            table: Arc::clone(&self.open),
+            table: Arc::downgrade(&self.open),
         }
     }
 
@@ -211,9 +211,10 @@ impl Drop for OpenTable {
 /// changed since the last one, each of them once, so a slow reader misses none.
 ///
 /// If the table stops, for example because the cluster is closed, that error is the last item.
+/// The stream also ends when the table is dropped.
 pub struct Changes {
     subscription: Subscription,
-    table: Arc<OpenTable>,
+    table: Weak<OpenTable>,
 }
 js::opaque_debug!(Changes);
 
@@ -228,9 +229,12 @@ impl Stream for Changes {
     type Item = Result<Vec<String>, Error>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        let Some(table) = self.table.upgrade() else {
+            return Poll::Ready(None);
+        };
         let next = ready!(self.subscription.poll(context));
         Poll::Ready(
-            next.map(|keys| js::from_js(keys.map_err(|thrown| self.table.shared.error(&thrown))?)),
+            next.map(|keys| js::from_js(keys.map_err(|thrown| table.shared.error(&thrown))?)),
         )
     }
 }

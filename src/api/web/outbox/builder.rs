@@ -8,7 +8,7 @@ use serde::Serialize;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 
-use super::send::{OutboxRequest, Verdict, bind};
+use super::send::{OutboxRequest, SendScope, Verdict, bind};
 use super::{Outbox, Running};
 use crate::error::Error;
 use crate::web::js::{self, Shared};
@@ -111,14 +111,15 @@ impl OutboxBuilder {
     ///
     /// `send` takes records to the server, and returns a `web_sys::Response` or a [`Verdict`].
     /// After an `Err`, the records are sent again. Its future is dropped after the
-    /// [`timeout`](Self::timeout), or when another tab has taken over.
+    /// [`timeout`](Self::timeout), when another tab has taken over, or 2 s after a stop.
     pub async fn start<V: Into<Verdict>>(
         self,
         send: impl AsyncFn(OutboxRequest) -> Result<V, JsValue> + 'static,
     ) -> Result<Outbox, Error> {
         let Self { shared, options } = self;
         shared.check_open()?;
-        let send = bind(send);
+        let send_scope = SendScope::default();
+        let send = bind(send, send_scope.clone());
         let options = js::to_js(&options)?;
         Reflect::set(&options, &"send".into(), send.as_ref())
             .map_err(|thrown| js::error(&thrown))?;
@@ -132,7 +133,11 @@ impl OutboxBuilder {
             drop(needed);
         });
 
-        let running = Arc::new(Running { shared, handle });
+        let running = Arc::new(Running {
+            shared,
+            handle,
+            send_scope,
+        });
         running.shared.wait(running.handle.ready()).await?;
         Ok(Outbox { running })
     }

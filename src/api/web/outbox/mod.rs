@@ -21,11 +21,13 @@ pub use state::{OutboxState, OutboxStates};
 
 use super::js::{self, OutboxHandle, Shared};
 use crate::error::Error;
+use send::SendScope;
 
 /// Delivers the records of a topic to your server, at least once, and those of one key in order.
 /// They wait through reloads and time offline.
 ///
-/// Clones are cheap and equal. The outbox stops when they and their streams have been dropped.
+/// Clones are cheap and equal. The outbox stops when they have been dropped, even if a task still
+/// reads its [`states`](Self::states) or waits for a [`flush`](Self::flush).
 #[derive(Clone)]
 #[must_use = "an outbox stops when it is dropped"]
 pub struct Outbox {
@@ -36,15 +38,17 @@ js::opaque_debug!(Outbox);
 struct Running {
     shared: Arc<Shared>,
     handle: OutboxHandle,
+    send_scope: SendScope,
 }
 
 impl Outbox {
     /// Waits until the server has every record that was stored before, whichever tab sends. This
     /// fails with the code `outboxRefused` while one of them is among the [`failed`](Self::failed)
-    /// ones.
+    /// ones, and with `outboxStopped` if the outbox is stopped or dropped first.
     pub fn flush(&self) -> Flush {
         Flush {
-            outbox: self.clone(),
+            shared: Arc::clone(&self.running.shared),
+            outbox: self.running.handle.outbox().into(),
             options: FlushOptions::default(),
         }
     }
@@ -56,7 +60,7 @@ impl Outbox {
 
     /// Returns a stream of the current state and the later ones.
     pub fn states(&self) -> OutboxStates {
-        OutboxStates::new(self.clone())
+        OutboxStates::new(&self.running.handle)
     }
 
     /// Lists up to `limit` records that the outbox has given up, oldest first. On a table's topic,
@@ -90,15 +94,23 @@ impl Outbox {
         self.running.handle.outbox().try_now();
     }
 
-    /// Waits for the running requests, and lets another tab continue. The records stay stored.
+    /// Waits up to 2 s for the running requests, and lets another tab continue. The records stay
+    /// stored. Inside `send`, this returns at once, and no further request begins.
     pub async fn stop(&self) -> Result<(), Error> {
-        let Running { shared, handle } = &*self.running;
+        let Running {
+            shared,
+            handle,
+            send_scope,
+        } = &*self.running;
         handle.stop();
+        if send_scope.is_entered() {
+            return Ok(());
+        }
         shared.wait(handle.stopped()).await.map(drop)
     }
 
     async fn call(&self, method: &str, argument: JsValue) -> Result<JsValue, Error> {
-        let Running { shared, handle } = &*self.running;
+        let Running { shared, handle, .. } = &*self.running;
         shared.call(&handle.outbox(), method, argument).await
     }
 }
@@ -118,12 +130,15 @@ impl Drop for Running {
 }
 
 /// The options of [`Outbox::flush`]. Await it to begin, and drop the future to stop waiting.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 #[must_use]
 pub struct Flush {
-    outbox: Outbox,
+    shared: Arc<Shared>,
+    /// The package's outbox. An `Outbox` would keep it running.
+    outbox: JsValue,
     options: FlushOptions,
 }
+js::opaque_debug!(Flush);
 
 #[derive(Debug, Clone, Default, Serialize)]
 struct FlushOptions {
@@ -146,9 +161,8 @@ impl IntoFuture for Flush {
 
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
-            let Running { shared, handle } = &*self.outbox.running;
-            shared
-                .call_abortable(&handle.outbox(), "flush", &self.options)
+            self.shared
+                .call_abortable(&self.outbox, "flush", &self.options)
                 .await
                 .map(drop)
         })

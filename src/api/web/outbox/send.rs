@@ -3,6 +3,8 @@
 use std::future::poll_fn;
 use std::pin::pin;
 use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Poll;
 
 use js_sys::{Array, JSON, Promise};
@@ -78,13 +80,37 @@ impl Verdict {
     }
 }
 
+/// Tells whether the code that runs was called by `send`.
+#[derive(Clone, Default)]
+pub(super) struct SendScope(Arc<AtomicBool>);
+
+impl SendScope {
+    pub fn is_entered(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    /// Runs a call of `send` in this scope.
+    async fn enter<T>(&self, call: impl Future<Output = T>) -> T {
+        let mut call = pin!(call);
+        poll_fn(|context| {
+            self.0.store(true, Ordering::Relaxed);
+            let result = call.as_mut().poll(context);
+            self.0.store(false, Ordering::Relaxed);
+            result
+        })
+        .await
+    }
+}
+
 /// Makes the package's option `send` of a closure.
 pub(super) fn bind<V: Into<Verdict>>(
     send: impl AsyncFn(OutboxRequest) -> Result<V, JsValue> + 'static,
+    scope: SendScope,
 ) -> Closure<dyn Fn(Array, JsValue) -> Promise> {
     let send = Rc::new(send);
     Closure::new(move |js_records: Array, context: JsValue| {
         let send = Rc::clone(&send);
+        let scope = scope.clone();
         future_to_promise(async move {
             let signal: AbortSignal = js::get(&context, "signal").unchecked_into();
             let request = OutboxRequest {
@@ -95,7 +121,8 @@ pub(super) fn bind<V: Into<Verdict>>(
                 js_records,
                 signal: signal.clone(),
             };
-            let verdict = until_aborted(&signal, async { send(request).await }).await?;
+            let call = scope.enter(async { send(request).await });
+            let verdict = until_aborted(&signal, call).await?;
             Ok(verdict.into().into_js())
         })
     })

@@ -7,13 +7,12 @@ use std::task::{Context, Poll, ready};
 use futures_core::Stream;
 use wasm_bindgen::JsValue;
 
-use super::Outbox;
 use crate::error::Error;
-use crate::web::js;
+use crate::web::js::{self, OutboxHandle};
 use crate::web::subscription::Subscription;
 
-/// What an [`Outbox`] has yet to do, for display. It follows other tabs a moment later, so use
-/// [`Outbox::flush`] to be sure that the server has everything.
+/// What an [`Outbox`](crate::Outbox) has yet to do, for display. It follows other tabs a moment
+/// later, so use [`flush`](crate::Outbox::flush) to be sure that the server has everything.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OutboxState {
@@ -23,8 +22,8 @@ pub struct OutboxState {
     pub waiting: u64,
     /// The waiting records that were sent without success.
     pub failing: u64,
-    /// The records that the outbox has given up, which [`Outbox::failed`] lists. The count is
-    /// stored, and the same in all tabs.
+    /// The records that the outbox has given up, which [`failed`](crate::Outbox::failed) lists.
+    /// The count is stored, and the same in all tabs.
     pub failed: u64,
     /// The records that this tab has delivered since its start.
     pub delivered: u64,
@@ -55,18 +54,16 @@ impl OutboxState {
 }
 
 /// A `futures::Stream` of an outbox's current state, and then of its changes. A slow reader gets
-/// only the newest. It ends after [`Outbox::stop`], or when the cluster closes.
+/// only the newest. It ends when the outbox is stopped or dropped, or the cluster closes.
 pub struct OutboxStates {
     subscription: Subscription,
-    _outbox: Outbox,
 }
 js::opaque_debug!(OutboxStates);
 
 impl OutboxStates {
-    pub(super) fn new(outbox: Outbox) -> Self {
+    pub(super) fn new(handle: &OutboxHandle) -> Self {
         Self {
-            subscription: Subscription::new(|wake| Some(outbox.running.handle.states(wake))),
-            _outbox: outbox,
+            subscription: Subscription::new(|wake| Some(handle.states(wake))),
         }
     }
 
