@@ -196,6 +196,17 @@ test("0.8.0 refuses this build's data folder, and leaves it as it is", async (t)
   assert.deepEqual(contentsOf(dataDir), stored)
 })
 
+test('0.9.0 refuses a snapshot of a cluster with an authorizer and no ACLs, and changes nothing', async (t) => {
+  const config = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+  const file = await (await open(t, { brokers: 1, config, topics: ['pay'] })).snapshot()
+
+  const { createCluster } = await import(pathToFileURL(`${buildOf('9ff9baa2')}/sdk/node.js`).href)
+  const cluster = await createCluster({ brokers: 1, topics: ['mine'] })
+  defer(t, () => cluster.close())
+  await assert.rejects(cluster.restore(file, { reset: true }), /made by a newer version of tabmq/)
+  assert.deepEqual(await cluster.kafka().admin().listTopics(), ['mine'])
+})
+
 test('the demo runs in the tab that takes the playground over', async (t) => {
   const site = await startRelease(t, buildOf(RELEASES.at(-1)))
   const browser = await openChromium(t)
