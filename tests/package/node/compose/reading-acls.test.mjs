@@ -191,6 +191,8 @@ test("what tabmq can't read or apply keeps the ports closed if it could take a r
     guarded('--allow-principal User:b --topic u'),
     'command -v kafka-acls; cp /bin/kafka-acls.sh /tmp; kafka-acls --list; cd /acls',
     'add_acl() { :; }; add_acl; kafka-topics --create --topic acl-test; ./wait-for-it.sh k:9092; exec bash',
+    'until timeout 5 /opt/kafka/bin/kafka-broker-api-versions.sh; do sleep 1; done; timeout 9 kafka-acls.sh --list',
+    'cd /opt/kafka/bin; ./kafka-topics.sh --list; /usr/bin/sleep 1',
   ]) {
     const { acls, unenforced } = withScript(t, `${grant}\n${script}`)
     assert.deepEqual([acls, unenforced], ['+User:a All Topic:t', undefined], script)
@@ -202,12 +204,21 @@ test("a script or a config file that can't be read keeps the ports closed only b
     large: `#!/bin/sh\n${'#\n'.repeat(600_000)}`,
     binary: '\x7fELF\0\0\0',
     outer: 'source /inner.sh',
+    'rules.py': 'admin.create_acls(rules)',
+    'app.py': 'serve()',
   }
   const redpanda = { image: 'redpandadata/redpanda', command: 'redpanda start --set enable_sasl=true' }
   const mounted = (file, path) => ({ image: 'tools', volumes: [`./${file}:${path}`], command: path })
   for (const init of [
     { image: 'team/kafka-setup', command: '/scripts/create.sh' },
+    { image: 'team/kafka-setup', command: '/scripts/create' },
+    { image: 'team/kafka-setup' },
     { image: 'team/jobs', command: '/scripts/run.sh' },
+    { image: 'team/jobs', command: '/scripts/run.sh', ports: ['8080'] },
+    { image: 'team/jobs', command: 'sh /scripts/kafka-rights.sh' },
+    { image: 'team/kafka', command: '/scripts/start.sh' },
+    { image: 'team/kafka', command: '/scripts/create' },
+    { image: 'python', volumes: ['.:/app'], command: 'python rules.py' },
     ...['gone', 'large', 'binary'].flatMap((file) => [mounted(file, '/entrypoint.sh'), mounted(file, '/setup')]),
     mounted('outer', '/outer.sh'),
   ]) {
@@ -225,9 +236,16 @@ test("a script or a config file that can't be read keeps the ports closed only b
     assert.deepEqual([ON, {}].map(isClosed), [true, false], JSON.stringify(more))
   }
 
-  const app = { image: 'shop', ports: ['8080'], command: './start.sh' }
-  const db = { image: 'postgres', command: 'docker-entrypoint.sh postgres' }
-  assert.equal(withServices(t, { k: k(ON, { command: '/etc/kafka/docker/run' }), app, db }).unenforced, undefined)
+  const ordinary = {
+    'kafka-acl': k(ON),
+    k: k(ON, { command: '/__cacert_entrypoint.sh /etc/kafka/docker/run' }),
+    zk: { image: 'zookeeper', command: 'zkServer.sh start-foreground' },
+    'kafka-init': { image: 'apache/kafka', command: 'kafka-topics.sh --create --topic t' },
+    app: { image: 'python', volumes: ['.:/app'], command: 'python app.py' },
+    server: { image: 'shop', command: '/app/server' },
+    db: { image: 'postgres', command: 'docker-entrypoint.sh postgres' },
+  }
+  assert.equal(withServices(t, ordinary, files).unenforced, undefined)
 })
 
 test('the ACLs for a cluster that does not start are left out', (t) => {
@@ -373,7 +391,8 @@ test("a queue service's unread script keeps its ports closed if the file limits 
     [{ mq: mq(login), init }, [false, true]],
     [{ mq: mq(limited), init }, [false, false]],
     [{ mq: mq(limited), worker }, [false, false]],
-    [{ mq: mq(limited), app: { image: 'shop', command: './serve.sh', ports: ['80'] } }, [true, true]],
+    [{ mq: mq(limited), app: { image: 'shop', command: './serve.sh', ports: ['80'] } }, [false, false]],
+    [{ mq: mq(limited), app: { image: 'shop', command: 'npm start' } }, [true, true]],
     [{ jms }, [true, true]],
     [{ jms: { ...jms, environment, post_start: [], command: '/docker-run.sh' } }, [true, true]],
     [{ jms: { ...jms, environment } }, [false, true]],

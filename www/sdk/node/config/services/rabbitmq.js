@@ -10,7 +10,7 @@ import { isUsualGuest, jsonOf, localDefinitions, replacesGuest, restrictsAny, us
 import { mayLimit } from './rabbitmq-limits.js'
 import { foreignAuthorization, loginDoubts } from './rabbitmq-users.js'
 import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
-import { maySetUp, mentions, unreadPartOf } from './unread-setup.js'
+import { unreadPartOf } from './unread-setup.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
@@ -102,7 +102,8 @@ export function rabbitmqService(service, context) {
   const isSecured = !isUsualGuest(configuredUser) || replacesGuest(mounted) || settings.has('ssl_options.certfile')
   const unreadOf = (/** @type {(sender: Service) => boolean} */ counts) =>
     context.senders.flatMap((sender) => ((sender === service || counts(sender)) && unreadPartOf(sender)) || [])
-  const setsUp = (/** @type {Service} */ one) => /rabbitmq(,|$)/.test(one.images.join()) || mentions(one, SETS_UP)
+  const setsUp = (/** @type {Service} */ { name, images, programs }) =>
+    /rabbitmq(,|$)/.test(images.join()) || [name, ...images, ...programs.flat()].some((word) => SETS_UP.test(word))
   const gaps = [...rabbitmqGaps(service, context.warn), ...unreadOf(setsUp)]
   doubts.push(...missing, ...closingGaps(gaps, { ...context, isSecured }))
 
@@ -156,12 +157,7 @@ export function rabbitmqService(service, context) {
   const isLimited = (/** @type {{ tags?: unknown }} */ { tags }) => !/administrator/.test(jsonOf(Object(tags)) ?? '')
   const [cause] =
     others.length > 0
-      ? [
-          ...limiting(others),
-          ...missing,
-          ...gaps,
-          ...(others.some(isLimited) ? unreadOf((one) => maySetUp(one, /rabbit/i)) : []),
-        ]
+      ? [...limiting(others), ...missing, ...gaps, ...(others.some(isLimited) ? unreadOf(() => true) : [])]
       : []
   const unenforced = cause ? `${cause}, which could take a right away` : foreignAuthorization(settings)
 

@@ -4,7 +4,7 @@ import { UNKNOWN } from '../compose/shell.js'
 import { kafkaAcls, kafkaAclsFlags } from './kafka-acls.js'
 import { rpkAclFlags, rpkAcls } from './rpk-acls.js'
 import { isPassive } from './setup-commands.js'
-import { maySetUp, unreadPartOf } from './unread-setup.js'
+import { unreadPartOf } from './unread-setup.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./acl-rules.js').AclEntry} AclEntry */
@@ -16,8 +16,10 @@ const TOOLS = [
   { flagsOf: kafkaAclsFlags, aclsOf: kafkaAcls },
   { flagsOf: rpkAclFlags, aclsOf: rpkAcls },
 ]
-const PRODUCT = /kafka|redpanda|rpk|cp-server|(?<![a-z])acls?(?![a-z])/i
 const ABOUT_ACLS = /(?<![a-z])acls?(?![a-z])|(allow|deny)-princ/i
+const SETS_UP = /(?<![a-z])acls?(?![a-z])|kafka.*(init|setup)|(init|setup).*kafka/i
+const SOURCE = /\.(py|[cm]?[jt]s|rb|go|java)$/
+const SOURCE_BYTES_MAX = 10 << 20
 /** The tools of which tabmq knows whether a call changes ACLs. */
 const KNOWN_TOOL =
   /(^|\/)(kafka-(acls|topics|configs|storage|server-start|(console-)?(producer|consumer)[a-z-]*)(\.sh)?|rpk|cub)$/
@@ -74,8 +76,7 @@ export function setupAcls(services, { setup, brokers, foreign, allowsEveryone },
       warnings.add(`ACLs may be missing from ${command}, because ${flaw}`)
     }
 
-    const unread =
-      (brokers.includes(service) || maySetUp(service, PRODUCT)) && (unreadPartOf(service) ?? strayCommandOf(service))
+    const unread = unreadPartOf(service) ?? strayCommandOf(service, brokers.includes(service))
     if (unread) return closed(`${unread}, which could take a right away`)
   }
 
@@ -85,24 +86,44 @@ export function setupAcls(services, { setup, brokers, foreign, allowsEveryone },
 }
 
 /**
- * A clause for a program that is about ACLs, but is no tool that tabmq knows. It may be misspelt, or be the rest of a
- * command whose line lacks a backslash.
+ * A clause for a program that is about ACLs, but is no tool that tabmq knows. It may be misspelt, be the rest of a
+ * command whose line lacks a backslash, use a client library, or be all that a service for Kafka's setup runs.
  * @param {Service} service
+ * @param {boolean} isBroker
  */
-function strayCommandOf(service) {
+function strayCommandOf(service, isBroker) {
+  const { name, images, programs, files } = service
   const hasCalls = callsOf(service).length > 0
-  const [program] =
-    service.programs.find(
-      (words) =>
-        !isPassive(words) &&
-        !words.some((word) => KNOWN_TOOL.test(word)) &&
-        callsIn(words).length === 0 &&
-        (words.some((word) => ABOUT_ACLS.test(word)) || (hasCalls && /^\p{Pd}/u.test(words[0]))),
-    ) ?? []
-  // The rest may be a password.
-  return (
-    program && `tabmq can't read the command ${/^[^\s=]*/.exec(program.replaceAll(UNKNOWN, '…'))} of ${service.name}`
+  const isKnown = (/** @type {string[]} */ words) =>
+    words.some((word) => KNOWN_TOOL.test(word)) || callsIn(words).length > 0
+  const setsUp = !isBroker && [name, ...images].some((word) => SETS_UP.test(word)) && !programs.some(isKnown)
+  if (setsUp && programs.length === 0) return `tabmq can't read what the image of ${name} runs`
+
+  const sources = new Set(
+    programs.flatMap((words) => (isPassive(words) ? [] : words.filter((word) => SOURCE.test(word)))),
   )
+  const source = [...new Set([...sources].flatMap((word) => files.find(word)))].find((path) =>
+    mayChangeAcls(files, path),
+  )
+  if (source) return `tabmq can't read the script ${source} of ${name}`
+
+  const isStray = (/** @type {string[]} */ words) =>
+    setsUp || (hasCalls && /^\p{Pd}/u.test(words[0])) || words.some((word) => ABOUT_ACLS.test(word))
+  const [program] = programs.find((words) => !isPassive(words) && !isKnown(words) && isStray(words)) ?? []
+  // The rest may be a password.
+  return program && `tabmq can't read the command ${/^[^\s=]*/.exec(program.replaceAll(UNKNOWN, '…'))} of ${name}`
+}
+
+/**
+ * @param {Service['files']} files
+ * @param {string} path of a program that may use a client library
+ */
+function mayChangeAcls(files, path) {
+  try {
+    return /(create|delete)_?acls/i.test(String(files.bytes(path, SOURCE_BYTES_MAX)))
+  } catch {
+    return true
+  }
 }
 
 /** @param {Service} service */

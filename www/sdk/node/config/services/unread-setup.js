@@ -7,9 +7,12 @@ import { changeOf, isPassive } from './setup-commands.js'
 const HAS_TOOLS = /(kafka|cp-server|redpanda|rabbitmq)$/
 /** The scripts that well-known images bring, and those that only wait. */
 const STOCK_SCRIPT =
-  /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami)\/|(^|\/)(docker-entrypoint|start-kafka|wait-for(-it)?|(kafka|zookeeper)-(server-\w+|shell)|connect-(distributed|standalone|mirror-maker))\.sh$/
+  /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami)\/|(^|\/)(docker-entrypoint|start-kafka|wait-for(-it)?|zkServer|zookeeper-(server-\w+|shell)|connect-(distributed|standalone|mirror-maker))\.sh$/
+/** Kafka's own tools, unlike a team's kafka-setup.sh. */
+const KAFKA_TOOL =
+  /(^|\/)kafka-(acls|topics|configs|storage|cluster|features|groups|transactions|(broker|client|console|consumer|delete|dump|get|leader|log|metadata|producer|reassign|run|server|share|streams|verifiable)-[a-z-]+)(\.sh)?$/
 /** In a broker's image, these are its own, too. */
-const START_SCRIPT = /(entrypoint|[/-]run|start|launch)\.sh$/
+const START_SCRIPT = /^\/((opt|usr)\/.*\/)?([\w-]*[_-])?(entrypoint|run|start|launch)\.sh$/
 
 /** @param {Service} service */
 export const hasTools = ({ images }) => images.some((image) => HAS_TOOLS.test(image))
@@ -27,26 +30,12 @@ const isMounted = ({ files }, path) => path.startsWith('/') && files.locate(path
  */
 export function unreadScriptsOf(service, countsAll = hasTools(service), paths = service.unread) {
   const isBrokerImage = hasTools(service) || /activemq|artemis|amq-broker/.test(service.images.join())
-  const isStock = (/** @type {string} */ path) => STOCK_SCRIPT.test(path) || (isBrokerImage && START_SCRIPT.test(path))
+  const isStock = (/** @type {string} */ path) =>
+    STOCK_SCRIPT.test(path) || KAFKA_TOOL.test(path) || (isBrokerImage && START_SCRIPT.test(path))
   return paths
     .filter((path) => isMounted(service, path) || (countsAll && !isStock(path)))
     .map((path) => path.replaceAll(UNKNOWN, '…'))
 }
-
-/**
- * True if a service's name, image or commands mention a subject.
- * @param {Service} service
- * @param {RegExp} subject
- */
-export const mentions = ({ name, images, programs }, subject) =>
-  [name, ...images, ...programs.flat()].some((word) => subject.test(word))
-
-/**
- * False for a server that has nothing to do with a broker's product, as far as the file shows.
- * @param {Service} service
- * @param {RegExp} product
- */
-export const maySetUp = (service, product) => !service.published()?.size || mentions(service, product)
 
 /**
  * A clause that follows "because" for the first part of a service's commands that tabmq can't read.
@@ -57,13 +46,14 @@ export function unreadPartOf(service) {
   const { name, files, programs, errors, isCut } = service
   if (isCut || errors.length > 0) return `tabmq can't read all commands of ${name}${isCut ? '' : ` (${errors[0]})`}`
 
+  // Where a broker's tools are, a program outside their folders is the team's own.
+  const isScript = (/** @type {string} */ program) =>
+    program.endsWith(UNKNOWN) || isMounted(service, program) || (hasTools(service) && /^(?!.*bin\/).*\//.test(program))
   // Any program may run a script that it is given, as `timeout` does.
+  const isAbsent = (/** @type {string} */ word) => /^[\w./-]+\.(ba)?sh$/.test(word) && files.find(word).length === 0
   const paths = programs
     .filter((words) => !isPassive(words) && !changeOf(words))
-    .flatMap(([program = '', ...rest]) => [
-      ...(program.endsWith(UNKNOWN) || isMounted(service, program) ? [program] : []),
-      ...rest.filter((word) => /^[\w./-]+\.sh$/.test(word) && files.find(word).length === 0),
-    ])
+    .flatMap((words) => words.filter((word, at) => (at === 0 && isScript(word)) || isAbsent(word)))
   const [path] = unreadScriptsOf(service, true, [...service.unread, ...paths])
   return path && `tabmq can't read ${path === '…' ? 'a script' : `the script ${path}`} of ${name}`
 }
