@@ -146,6 +146,18 @@ test('the program can still read a body that was judged', async (t) => {
     }
 })
 
+test('a body that has arrived already is closed too, if nobody reads it', async (t) => {
+  const address = await addressOf(t, (response) => response.write('more follows'))
+  const response = await STREAMING['node:http'](`${address}endless`)
+  await until('it has arrived', () => response.readableLength > 0)
+  assert.equal(await outcome(() => response), 'accepted')
+  await until('the connection is closed', () => response.destroyed)
+})
+
+test('many blanks before a text take no time', { timeout: 10_000 }, async () =>
+  assert.equal(await outcome(() => new Response('OK'.padStart(1 << 20))), 'accepted'),
+)
+
 test('a body that the program reads is left to it', async (t) => {
   const address = await addressOf(t, (response) => response.end('{"id":7}'))
   for (const client of Object.values(STREAMING)) {

@@ -10,8 +10,8 @@ const BYTES_MAX = 1 << 20
 /** The longest wait for a body, in ms. */
 const WAIT_MS = 30_000
 const JSON_TYPE = /^[^;]*[/+]json\s*(;|$)/i
-/** Text that more bytes could make JSON. */
-const MAY_BE_JSON = /^\s*([{["]|([-\d.]*|[tfn][a-z]{0,4})\s*$)/
+/** Text that more bytes could make JSON. Blanks are trimmed first, because matching them here takes quadratic time. */
+const MAY_BE_JSON = /^([{["]|([-\d.]*|[tfn][a-z]{0,4})\s*$)/
 
 /**
  * @typedef {Object} Body
@@ -97,7 +97,7 @@ async function readEnough(peek, type) {
     if (bytes.length < size) return parsed(text, type)
 
     const mayBePage = text.length < BEGINNING && (HTML_TYPE.test(type) || /^\s*</.test(text))
-    if (bytes.length > BYTES_MAX || !(mayBePage || MAY_BE_JSON.test(text))) return { text }
+    if (bytes.length > BYTES_MAX || !(mayBePage || MAY_BE_JSON.test(text.trimStart()))) return { text }
     size = Math.min(2 * bytes.length, BYTES_MAX + 1)
   }
 }

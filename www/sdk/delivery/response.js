@@ -126,7 +126,7 @@ export class HttpResponse {
 
   /** Frees the connection, unless the program reads the body soon. A browser opens only six to a server. */
   release() {
-    if (typeof this.#stream.cancel !== 'function' && this.#stream.readableFlowing !== null) return
+    if (typeof this.#stream.cancel !== 'function' && this.#stream.readableFlowing === undefined) return
     const timer = setTimeout(() => {
       const stream = this.#stream
       if (stream.readableFlowing === null) destroy(stream)
