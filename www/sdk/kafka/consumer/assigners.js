@@ -94,7 +94,7 @@ export class Assigners {
       this.#list.find((one) => typeof one !== 'string' && one.name === protocol)
     )
     const found = await metadata(topics)
-    this.#cluster.learn(topics.map((name, at) => ({ name, partitions: withAtLeast(partitionCounts?.[at] ?? 0, found[at]) })))
+    this.#cluster.learn(topics.map((name, at) => ({ name, partitions: withAtLeast(partitionCounts[at], found[at]) })))
     const assignments = await assigner.assign({
       members: members.map(([memberId, bytes]) => ({ memberId, memberMetadata: valueOf(bytes) })),
       topics,
