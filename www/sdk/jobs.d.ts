@@ -184,7 +184,10 @@ export interface JobsSnapshot extends JobCounts {
 }
 
 export interface JobWorker extends AsyncDisposable {
-  /** Takes no more jobs, and waits for the running ones. Don't await it in the handler, which would wait for itself. */
+  /**
+   * Takes no more jobs, and waits for the running ones, unless one of them is the caller. Firefox and Safari may not
+   * tell who calls, so there it waits at most 30 seconds, and the jobs go on.
+   */
   close(): Promise<void>
 }
 

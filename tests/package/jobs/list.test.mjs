@@ -205,7 +205,7 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
 
   await part('a request that is aborted together with its worker costs no attempt', async (jobs) => {
     await jobs.add(1, { id: 'a', attempts: 1 })
-    for (const reason of [undefined, new Error('The view was left')]) {
+    for (const reason of [undefined, new Error('The view was left'), 'left']) {
       const view = new AbortController()
       const { signal } = view
       const worker = jobs.work(() => once(signal, 'abort').then(() => signal.throwIfAborted()), { signal })
@@ -215,6 +215,53 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
       await shows(jobs, 'a waiting 0')
     }
   })
+
+  await part('so does one whose body is aborted', async (jobs) => {
+    await jobs.add(1, { id: 'a', attempts: 1 })
+    let stream
+    const body = new ReadableStream({ start: (controller) => (stream = controller) })
+    const worker = jobs.work(() => ({ status: 200, headers: {}, body }))
+    await until('the body is awaited', () => body.locked)
+    const closing = worker.close()
+    stream.error(AbortSignal.abort().reason)
+    await closing
+    await shows(jobs, 'a waiting 0')
+  })
+
+  await part(
+    'a handler may await the close of its worker or its jobs, and other callers wait for it',
+    async (other) => {
+      for (const target of ['worker', 'jobs'])
+        for (const order of ['at once', 'later', 'after another caller']) {
+          const jobs = await openJobs(cluster, other.name)
+          const [began, mayClose, closed, mayEnd] = Array.from({ length: 4 }, () => Promise.withResolvers())
+          const close = () => ({ worker, jobs })[target].close()
+          const worker = jobs.work(async () => {
+            began.resolve()
+            if (order !== 'at once') await mayClose.promise
+            await close()
+            closed.resolve()
+            await mayEnd.promise
+            await jobs.counts()
+          })
+          await other.add(1, { id: 'a' })
+          await began.promise
+          const closings = order === 'after another caller' ? [close()] : []
+          mayClose.resolve()
+          await closed.promise
+
+          let hasEnded = false
+          const outside = Promise.race([...closings, close()]).then(() => (hasEnded = true))
+          await shows(other, 'a active 0')
+          assert.equal(hasEnded, false, `${target}, ${order}`)
+          mayEnd.resolve()
+          await outside
+          assert.deepEqual(await other.list(), [])
+          if (target === 'jobs') await assert.rejects(jobs.counts(), /closed/)
+          await jobs.close()
+        }
+    },
+  )
 
   await part('closing more workers than maxInterruptions does not fail a job', async (jobs) => {
     await jobs.add(1, { id: 'a', attempts: 1, maxInterruptions: 1 })

@@ -244,15 +244,17 @@ test('send may await the stop of its outbox, which costs its record no try', asy
   assert.deepEqual([server.accepted, server.requests[0][0].tries], [['a'], 0])
 })
 
-test("a request that the outbox's own signal aborts costs its record no try", async (t) => {
-  const { server, start, write } = await setUp(t)
-  const leaving = new AbortController()
-  const send = () => (leaving.abort(), leaving.signal.throwIfAborted())
-  const outbox = await start({ send, signal: leaving.signal, retry: { retries: 0 } })
-  await write('a')
-  await until('it is aborted', () => leaving.signal.aborted)
-  await outbox.stop()
+for (const part of ['request', 'body'])
+  test(`a ${part} that the outbox's own signal aborts costs its record no try`, async (t) => {
+    const { server, start, write } = await setUp(t)
+    const leaving = new AbortController()
+    const abort = () => (leaving.abort(), leaving.signal.throwIfAborted())
+    const send = part === 'request' ? abort : () => new Response(new ReadableStream({ pull: abort }))
+    const outbox = await start({ send, signal: leaving.signal, retry: { retries: 0 } })
+    await write('a')
+    await until('it is aborted', () => leaving.signal.aborted)
+    await outbox.stop()
 
-  await (await start()).flush()
-  assert.deepEqual([server.accepted, server.requests[0][0].tries], [['a'], 0])
-})
+    await (await start()).flush()
+    assert.deepEqual([server.accepted, server.requests[0][0].tries], [['a'], 0])
+  })

@@ -164,7 +164,9 @@ async function failureOfResponse(response, result, policy, seen) {
   try {
     body = await response.body()
   } catch (error) {
-    return failure(`${answered}, but its body can't be read: ${messageOf(error)}`)
+    // Half an answer is none: the network or a stop has cut it off.
+    const message = `${answered}, but its body can't be read: ${messageOf(error)}`
+    return { error: new Error(message, { cause: error }), status, waitMs }
   }
   // supabase-js has no headers, and makes a page the message of its error.
   if (isPage(response, body?.text ?? (reason || undefined)))

@@ -41,10 +41,15 @@ export async function outcomeOf(run, isStrict) {
 export const isFinal = (error) => Boolean(safely(() => isRejection(error)))
 
 /**
- * axios has its own name for an abort.
- * @param {unknown} error
+ * True if an error or its cause is an abort, for which axios has its own name, or the reason of this signal.
+ * @param {Error} error
+ * @param {AbortSignal} [signal]
  */
-export const isAbort = (error) => ['AbortError', 'CanceledError'].includes(textOf(error, 'name'))
+export const isAbort = (error, signal) =>
+  [error, safely(() => error.cause)].some(
+    (one) =>
+      ['AbortError', 'CanceledError'].includes(textOf(one, 'name')) || (signal?.aborted && one === signal.reason),
+  )
 
 /**
  * @param {Failure} failure

@@ -68,7 +68,8 @@ export class Jobs {
   #idPrefix = randomText()
   #lastId = 0
   /** @type {Promise<void> | undefined} */
-  #closing
+  #ending
+  #isClosing = false
   #unlisten
   getSnapshot = this.#counts.getSnapshot
   /** @param {(counts: Counts) => void} listener */
@@ -182,9 +183,12 @@ export class Jobs {
       if (typeof handler !== 'function') throw new TabmqOptionError('handler', 'must be a function')
       return check(given, WORK_RULES)
     })
-    if (this.#closing) throw this.#connection.error({ op: 'work' }, 'they are closed')
+    if (this.#isClosing) throw this.#connection.error({ op: 'work' }, 'they are closed')
     /** @type {JobWorker} */
-    const worker = new JobWorker(this.#link, this.name, handler, options, () => this.#workers.delete(worker))
+    const worker = new JobWorker(this.#link, this.name, handler, options, () => {
+      this.#workers.delete(worker)
+      this.#endIfClosed()
+    })
     this.#workers.add(worker)
     return worker
   }
@@ -199,8 +203,8 @@ export class Jobs {
   watch(options = {}) {
     const filter = checked(this.#link, () => check(options, LIST_RULES))
     this.#connection.checkOpen({ op: 'watch' })
-    if (this.#closing) throw this.#connection.error({ op: 'watch' }, 'they are closed')
-    const isOver = () => this.#closing || this.#link.closed.aborted
+    if (this.#isClosing) throw this.#connection.error({ op: 'watch' }, 'they are closed')
+    const isOver = () => this.#isClosing || this.#link.closed.aborted
     /** @type {LiveList} */
     const list = new LiveList(
       // The request bypasses the call order, so that each job appears as soon as its own files are stored.
@@ -287,9 +291,17 @@ export class Jobs {
     return { ...this.getSnapshot() }
   }
 
-  close() {
-    return (this.#closing ??= Promise.all([...this.#workers].map((worker) => worker.close()))
-      .then(() => this.#order.allSent())
+  async close() {
+    this.#isClosing = true
+    await Promise.all([...this.#workers].map((worker) => worker.close()))
+    await this.#endIfClosed()
+  }
+
+  /** A worker outlasts `close` if its own handler awaits that. */
+  #endIfClosed() {
+    if (!this.#isClosing || this.#workers.size > 0) return
+    return (this.#ending ??= this.#order
+      .allSent()
       .then(() => this.#files?.collected)
       .then(() => this.#connection.close())
       .then(this.#unlisten))
@@ -321,7 +333,7 @@ export class Jobs {
   }
 
   #warnIfClosed() {
-    if (this.#closing || this.#link.closed.aborted)
+    if (this.#isClosing || this.#link.closed.aborted)
       console.warn(`tabmq: the jobs '${this.name}' are closed, so a new listener will hear nothing`)
   }
 

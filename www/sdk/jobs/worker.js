@@ -1,6 +1,7 @@
 // Runs a handler for the jobs that the queue server delivers, and decides what a failure means.
 import { DAY_MS, tagOf } from '../base/index.js'
 import { Network, isOffline } from '../delivery/index.js'
+import { Handlers } from '../kafka/index.js'
 import { LostFileError } from '../platform/index.js'
 import { Attempt } from './attempt.js'
 import { Connection } from './connection.js'
@@ -18,6 +19,8 @@ import { encodeResult } from './result.js'
 const PAUSE_MS = 1000
 /** How long a handler still counts towards the concurrency after an abort, in ms. The handler may never end. */
 const OVERRUN_MS = 10_000
+/** How long `close` waits in an engine that does not show whether a handler awaits it, in ms. */
+const PATIENCE_MS = 30_000
 
 /** @typedef {import('./frames.js').Delivery} Delivery */
 /** @typedef {import('./failure.js').Outcome} Outcome */
@@ -28,6 +31,7 @@ export class JobWorker {
   #name
   #failures
   #handler
+  #handlers
   #options
   #connection
   #files
@@ -76,6 +80,8 @@ export class JobWorker {
     this.#name = name
     this.#failures = new FailureLog(name)
     this.#handler = handler
+    const close = () => this.#close()
+    this.#handlers = new Handlers({ closed: link.closed, stop: close, abandonLoop() {}, patienceMs: PATIENCE_MS })
     this.#options = options
     this.#connection = new Connection(link, () => ({ name, note: `${name} worker` }), {
       opened: () => this.#onOpened(),
@@ -96,7 +102,6 @@ export class JobWorker {
     })
     const unwatchResets = link.onReset?.(() => this.#onReset())
 
-    const close = () => this.close()
     const signals = [link.closed, options.signal]
     for (const signal of signals) signal?.addEventListener('abort', close)
     this.#unlisten = () => {
@@ -113,6 +118,10 @@ export class JobWorker {
   }
 
   close() {
+    return this.#handlers.settle(() => this.#close())
+  }
+
+  #close() {
     this.#closing ??= new Promise((resolve) =>
       this.#running.size > 0 ? (this.#onIdle = () => resolve(null)) : resolve(null),
     )
@@ -147,7 +156,7 @@ export class JobWorker {
    * @param {Error} error
    */
   #isStoppedBy(error) {
-    return Boolean(this.#closing) && (isAbort(error) || error === this.#options.signal?.reason)
+    return Boolean(this.#closing) && isAbort(error, this.#options.signal)
   }
 
   #setLimit() {
@@ -323,7 +332,7 @@ export class JobWorker {
     if (attempt.isAborted || this.#isPaused) return this.#release(attempt, 0)
     const progress = (/** @type {number} */ value) => checked(this.#link, () => attempt.progress(value))
     const job = attempt.withSignal({ id, data, attempt: attemptNumber, progress })
-    const handler = this.#handler
+    const handler = this.#handlers.marked(this.#handler)
     this.#unsettled.add(attempt)
     const handling = outcomeOf(() => handler(job), this.#options.strictResponses)
     void handling.then(() => this.#unsettled.delete(attempt))

@@ -57,8 +57,8 @@ export class Handlers {
   /**
    * Wraps the program's handler, so that its calls can be recognized in a stack. The wrapper is for the records of one
    * partition, which it gets one at a time.
-   * @template Payload
-   * @param {(payload: Payload) => unknown} handle
+   * @template Payload, Result
+   * @param {(payload: Payload) => Result} handle
    */
   marked(handle) {
     const frame = `tabmqHandler${++count}_`
@@ -68,7 +68,7 @@ export class Handlers {
       async [frame](payload) {
         working.add(handler)
         try {
-          await handler.owner.call(handle, payload)
+          return await handler.owner.call(handle, payload)
         } finally {
           working.delete(handler)
         }
