@@ -229,6 +229,7 @@ export type FromLender =
       wasmUrl?: string
       storedAs?: string
       host?: string
+      isExternal?: boolean
       spareName: string
       origin?: string
     }

@@ -142,6 +142,23 @@ test('a record is reported before its last delivery, which a stop does not use u
   assert.deepEqual([steps, givenUp, await offset()], [['delivery 1', ...last, ...last], [], '1'])
 })
 
+test("a worker's stop during the last delivery reports no loss", async (t) => {
+  const { cluster } = await start(t, ['long'], { 'share.delivery.count.limit': '2' })
+  const { port, end } = cluster.lend()
+  t.after(() => end())
+  const member = (await clientOf(port)).kafka({ logLevel: logLevel.NOTHING }).shareConsumer({ groupId: 'workers' })
+  const steps = []
+  member.on(member.events.RECORD_FAILED, ({ payload }) => void steps.push(payload.reason))
+  await member.subscribe({ topic: 'tasks', fromBeginning: true })
+  for (const type of [undefined, 'accept'])
+    for await (const { message, deliveryCount } of member) {
+      steps.push(deliveryCount)
+      if (deliveryCount === 1 || type) await member.acknowledge(message, type ?? 'release')
+      if (deliveryCount === 2) break
+    }
+  assert.deepEqual(steps, [1, 2, 2])
+})
+
 const offline = () => Promise.reject(new TypeError('Failed to fetch'))
 const endless = () => new Promise(() => {})
 

@@ -23,6 +23,7 @@ import { Table } from './table/index.js'
  * @property {() => boolean} brokersStay true while the brokers run in another tab, and therefore keep running when this
  *   page ends
  * @property {(listener: (event: any) => void) => () => void} [watch] for the brokers' events, where there are any
+ * @property {boolean} isExternal true if the brokers may not be tabmq's
  * @property {() => string | undefined} [storageProblem] says which broker's storage fails or does not answer
  * @property {import('./common/logger.js').Logger} log
  * @property {import('./common/ignored-options.js').WarnOfIgnored} warnOfIgnored
@@ -46,7 +47,7 @@ const OPTIONS = {
  * The part of a cluster that a Kafka object needs.
  * @typedef {{ connect: (host: string, port: number) => MessagePort, bootstrapServers: () => string[],
  *   closed: AbortSignal, onRebalance: (listener: (group: string) => void) => () => void, brokersStay: () => boolean,
- *   watch?: Shared['watch'], storageProblem?: Shared['storageProblem'] }} ClusterEnd
+ *   watch?: Shared['watch'], isExternal?: boolean, storageProblem?: Shared['storageProblem'] }} ClusterEnd
  */
 
 export class Kafka {
@@ -78,6 +79,7 @@ export class Kafka {
       onRebalance: (listener) => cluster.onRebalance(listener),
       brokersStay: () => cluster.brokersStay(),
       watch: cluster.watch,
+      isExternal: cluster.isExternal ?? !cluster.watch,
       storageProblem: cluster.storageProblem,
       log,
       warnOfIgnored: warningsFor(log, options.logLevel < logLevel.WARN ? log : (options.logCreator ?? cluster.closed)),

@@ -97,6 +97,7 @@ export function lend({ end: cluster, module, host, connect, ended, jobs, storedA
     wasmUrl: wasmUrlOf(module),
     storedAs,
     host,
+    isExternal: !cluster.watch,
     spareName,
     origin: globalThis.origin,
   })
@@ -248,6 +249,7 @@ async function borrow(port) {
   /** @type {import('./kafka.js').ClusterEnd} */
   const cluster = {
     closed: closing.signal,
+    isExternal: details.isExternal,
     brokersStay: () => false,
     bootstrapServers: () => servers,
     storageProblem: () => storageProblem,

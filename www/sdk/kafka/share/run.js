@@ -281,8 +281,8 @@ export class ShareRun {
    */
   #giveBack(record, error) {
     // An external broker may count the delivery, and give the record up.
-    if (this.#parts.shared.watch) this.#host.finish(record.delivery, RELEASE_UNCOUNTED)
-    else this.#acknowledgeSoon(record, RELEASE_UNCOUNTED, error)
+    if (this.#parts.shared.isExternal) this.#acknowledgeSoon(record, RELEASE_UNCOUNTED, error)
+    else this.#host.finish(record.delivery, RELEASE_UNCOUNTED)
   }
 
   /**
