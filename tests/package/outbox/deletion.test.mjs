@@ -204,7 +204,8 @@ test("a consumer's dead letters have as many replicas as its topic", async (t) =
 test('a partition without a leader keeps no other one from being sent', async (t) => {
   const { cluster, kafka, admin, server, start } = await setUp(t, { brokers: 3 })
   const { controller } = await admin.describeCluster()
-  const [stays, goes] = [controller, (controller % 3) + 1]
+  const stays = controller
+  const goes = (controller % 3) + 1
   const replicaAssignment = [goes, stays].map((id, partition) => ({ partition, replicas: [id] }))
   await admin.createTopics({
     topics: [

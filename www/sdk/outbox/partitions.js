@@ -231,11 +231,11 @@ export class Partitions {
     const { admin, topic, log, signal } = this.#parts
     const { partition } = undelivered
     try {
-      const asked = [
+      const asked = Promise.all([
         admin.listOffsets({ topic, partitions: [partition], at: 'logStart' }),
         this.#isCurrent(undelivered),
-      ]
-      const [[{ offset }]] = await within(CONFIRM_MS, Promise.all(asked), () => new KafkaJSTimeout('No answer'))
+      ])
+      const [[{ offset }]] = await within(CONFIRM_MS, asked, () => new KafkaJSTimeout('No answer'))
       if (undelivered.firstQueued < Number(offset)) this.#reopen(undelivered)
     } catch (error) {
       log.info(`The records are read again: ${error.message}`, { partition, error })
