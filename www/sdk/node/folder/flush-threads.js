@@ -19,12 +19,12 @@ const { parentPort } = require('node:worker_threads')
 parentPort.on('message', ([call, descriptor]) => {
   try {
     fs[call + 'Sync'](descriptor)
-    parentPort.postMessage(null)
+    parentPort.postMessage({ flushFailure: null })
   } catch ({ message, code, errno, syscall }) {
-    parentPort.postMessage({ message, code, errno, syscall })
+    parentPort.postMessage({ flushFailure: { message, code, errno, syscall } })
   }
 })
-parentPort.postMessage(null)`
+parentPort.postMessage({ flushFailure: null })`
 
 /** A thread takes about 8 MB, so another one starts only when flushes have waited for one this many ms in all. */
 const WAIT_PER_THREAD_MS = 100
@@ -84,13 +84,21 @@ export class FlushThreads {
     this.#waitedMs += performance.now() - since
     if (this.#waitedMs < WAIT_PER_THREAD_MS) return
     this.#waitedMs = 0
-    if (this.#threads.size < this.#countMax && ![...this.#threads.values()].includes(undefined)) this.#startThread()
+    if (this.#threads.size >= this.#countMax || [...this.#threads.values()].includes(undefined)) return
+    try {
+      this.#startThread()
+    } catch {
+      // The system allows no more threads, so those that run go on.
+    }
   }
 
   #startThread() {
     const thread = new Worker(SCRIPT, { eval: true, name: 'tabmq flush', execArgv: [] })
     this.#threads.set(thread, undefined)
-    thread.on('message', (/** @type {NodeJS.ErrnoException | null} */ failure) => {
+    thread.on('message', (/** @type {{ flushFailure?: NodeJS.ErrnoException | null } | null} */ message) => {
+      const failure = message?.flushFailure
+      // `node --watch` sends messages of its own through this port.
+      if (failure === undefined) return
       const flush = this.#threads.get(thread)
       const [next] = this.#waiting
       this.#threads.set(thread, null)
