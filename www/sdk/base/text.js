@@ -79,11 +79,11 @@ export const blanking = (tokens) => (text) =>
 export const withoutPropertiesComments = /* @__PURE__ */ blanking(/^[ \t\f]*([#!][^\n]*)|(?:[^\\\n]+|\\[^]?)+/gm)
 
 /**
- * PEM allows any text around its blocks.
+ * PEM allows any text around its blocks. One that begins inside a line is a value of another format, such as JSON.
  * @type {WithoutComments}
  */
 export const withoutPemComments = (text) =>
-  text.includes('-----BEGIN ') ? blanking(/-----BEGIN [^]*?(?:-----END |$)|([^-]+)/g)(text) : text
+  /^-----BEGIN /m.test(text) ? blanking(/-----BEGIN [^]*?(?:-----END |$)|([^-]+)/g)(text) : text
 
 /**
  * The text of a PEM file. Throws as `decodeText` does.

@@ -123,13 +123,16 @@ test('what only looks like a comment is refused with its line', () => {
     [commentsByName('jaas.conf'), '/* § */', 'a="x//§"', 'a="/* § */"'],
     [commentsByName('rabbitmq.conf'), "a = 'b' # §", "a = 'x#§'"],
     [commentsByName('advanced.config'), '"%" % §', '"x%§"'],
-    [commentsByName('ca.pem'), '§ -----BEGIN A-----x-----END A----- §', '-----BEGIN A-----§-----END A-----'],
+    [commentsByName('ca.pem'), '-----BEGIN A-----x-----END A----- §', '-----BEGIN A-----§-----END A-----'],
+    [commentsByName('definitions.json'), '{ "ca": "-----BEGIN A-----x-----END A-----",', '"password": "§" }'],
     [commentsByName('password'), '', '#§'],
   ]) {
     const read = (text) => textOf(bytesOf(text, WORDS['Latin-1']), withoutComments)
     read(comment)
     for (const value of values) assert.throws(() => read(`${comment}\r\n${value}\n`), /line 2 is not UTF-8/, value)
   }
+
+  textOf(bytesOf('§\n-----BEGIN A-----\nx\n-----END A-----\n', WORDS['Latin-1']), commentsByName('ca.pem'))
 
   const continued = bytesOf('a.b=x\\\n#§\n', WORDS['Latin-1'])
   assert.throws(() => textOf(continued, withoutConfigComments), /line 2 is not UTF-8/)
