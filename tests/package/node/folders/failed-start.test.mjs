@@ -1,7 +1,7 @@
 // A start that fails has changed nothing in its data folder, and neither has a refused `ensureTopics` or `listen`.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -83,6 +83,28 @@ test("a port that can't be opened leaves each byte of the folder as it was", asy
     // A diff of the files would take minutes.
     assert.ok(isDeepStrictEqual(contentsOf(dataDir), before), `${flags.join(' ')} has changed the folder`)
   }
+})
+
+test("a port that can't be opened creates no folder", async (t) => {
+  const dataDir = join(scratch(t), 'new')
+  await refusalOf(t, 1, '--data-dir', dataDir, ...CHANGES, '--port', String(await busyPort(t)))
+  assert.equal(existsSync(dataDir), false)
+})
+
+test("in a new folder, definitions may refer to a snapshot's queues, and wrong ones leave it empty", async (t) => {
+  const cluster = await open(t, ALONE)
+  await (await openQueues(cluster)).api('PUT', '/api/vhosts/shop')
+  const snapshot = join(scratch(t), 'snapshot.zip')
+  writeFileSync(snapshot, await cluster.snapshot())
+  const dataDir = scratch(t)
+  const flags = ['--data-dir', dataDir, '--port', '0', '--amqp-port', '0', '--load', snapshot, '--definitions']
+
+  assert.match(await refusalOf(t, 2, ...flags, definitionsWith(t, queueIn('missing'))), /--definitions: .*missing/)
+  assert.deepEqual(readdirSync(dataDir), [])
+
+  const { child, printed } = tabmq(t, ...flags, definitionsWith(t, queueIn('shop')))
+  await until('it is ready or has ended', () => /^ready$/m.test(printed.out) || child.exitCode !== null)
+  assert.equal(child.exitCode, null, printed.err)
 })
 
 test('a refused snapshot, topic or file of definitions leaves topics and settings as they were', async (t) => {

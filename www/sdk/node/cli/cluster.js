@@ -17,6 +17,7 @@ import {
 } from '../../base/index.js'
 import { ensureStartTopics } from '../../cluster/index.js'
 import { THIS_MACHINE, controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
+import { storedIn } from '../folder/read-folder.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
 import { serveUi } from '../ui.js'
 import { CommandError, helpOf, refuse, wrong } from '../../tools/index.js'
@@ -283,6 +284,7 @@ async function runCluster() {
   const topics = topicsOf(plan?.topics, values.topic)
   /** @type {Awaited<ReturnType<typeof loadOnce>> | null} */
   let loaded = null
+  const isNewFolder = dataDir !== undefined && !storedIn(dataDir)
   /**
    * Checks what a running cluster must answer, and then makes the first change. Nothing after it should fail.
    * @param {import('../../index.js').Cluster} cluster
@@ -295,11 +297,14 @@ async function runCluster() {
     link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
     if (isSeparate || hasLocalGuest || skipsAuthorizer) link.hideTopics?.([])
 
-    if (dataDir) {
+    const checkFiles = async () => {
       await ensureStartTopics(cluster, plan?.alteredTopics ?? [], undefined, true)
       await checkDefinitions(cluster, definitions, { snapshot, topics, rabbitmqVersion: rabbitmqVersion.version })
     }
+    if (dataDir && !isNewFolder) await checkFiles()
     loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir }))
+    // A failure empties a new folder, so its check can follow the load, and needs no copy of the snapshot in memory.
+    if (isNewFolder) await checkFiles()
   }
 
   const cluster = await createCluster({

@@ -1,4 +1,5 @@
 // Refuses a start whose ports can't be opened, before it opens its data folder.
+import { existsSync } from 'node:fs'
 import { refuse } from '../../tools/index.js'
 import { registryAccess } from '../access.js'
 import { BROKERS_MAX } from '../config/plan.js'
@@ -32,7 +33,7 @@ export async function checkPorts(flags, start) {
   const { dataDir, brokers = 1, plan, kafka, queuePorts, registryPort, controlPort } = start
   // `createCluster` has the better error for these.
   if (!(Number.isInteger(brokers) && brokers >= 1 && brokers <= BROKERS_MAX)) return
-  if (await holderOf(dataDir).catch(() => true)) return
+  if (existsSync(dataDir) && (await holderOf(dataDir).catch(() => true))) return
 
   const stored = Object(storedIn(dataDir)?.catalog).brokers
   const ids = Array.isArray(stored) ? stored : Array.from({ length: brokers }, (_, at) => at + 1)
