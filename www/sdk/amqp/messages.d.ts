@@ -141,6 +141,8 @@ export interface Link {
   isSeparate?: boolean
   /** The command sets it if ActiveMQ's ports ask for no login, and must not reach RabbitMQ's data. */
   hasOpenJms?: boolean
+  /** Set for a server on which the command only tries definitions. */
+  isQuiet?: boolean
   /** Keeps the journal and the streams from Kafka's ports. `streams`: the topics with ordinary names. */
   hideTopics?(streams: string[]): void
   /** If other processes may use the journal too. `hasStarted`: a server has run, or waited as a standby. */

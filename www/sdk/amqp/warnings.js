@@ -12,7 +12,7 @@ const printed = new WeakMap()
  */
 export function warnOnce(link, text) {
   const texts = printed.get(link) ?? new Set()
-  if (texts.has(text)) return
+  if (link.isQuiet || texts.has(text)) return
   if (texts.size < REMEMBERED_MAX) printed.set(link, texts.add(text))
   console.warn(`tabmq: warning: ${text}`)
 }

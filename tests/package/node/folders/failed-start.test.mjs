@@ -139,6 +139,16 @@ test('definitions may refer to what the folder has', async (t) => {
   assert.deepEqual([child.exitCode, printed.err], [null, ''])
 })
 
+test('the check of definitions repeats no warning', async (t) => {
+  const definitions = definitionsWith(t, { queues: [{ ...queueIn('/').queues[0], arguments: { 'x-label': 'a' } }] })
+  const flags = ['--port', '0', '--amqp-port', '0', '--definitions', definitions]
+  const { child, printed, closed } = tabmq(t, '--data-dir', scratch(t), ...flags)
+  await until('it is ready or has ended', () => /^ready$/m.test(printed.out) || child.exitCode !== null)
+  child.kill()
+  await closed
+  assert.equal(printed.err.match(/ignored 'x-label'/g)?.length, 1, printed.err)
+})
+
 test('a new folder stays empty, so that the next start may choose its brokers', async (t) => {
   const dataDir = scratch(t)
   const flags = ['--port', '0', '--amqp-port', '0', '--definitions', definitionsWith(t, '{')]

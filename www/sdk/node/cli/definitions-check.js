@@ -20,7 +20,7 @@ export async function checkDefinitions(cluster, files, { snapshot, topics, rabbi
   const trial = await createCluster({ profile: 'test', rabbitmqVersion })
   try {
     const { isSeparate, hasOpenJms } = Object(cluster)[QUEUE_LINK]
-    Object.assign(Object(trial)[QUEUE_LINK], { isSeparate, hasOpenJms })
+    Object.assign(Object(trial)[QUEUE_LINK], { isSeparate, hasOpenJms, isQuiet: true })
     const isStored = await hasJournal(cluster)
     const loadsQueues = !isStored && snapshot?.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
     if (loadsQueues && !(await snapshot?.restore(trial).catch(() => undefined))) return
