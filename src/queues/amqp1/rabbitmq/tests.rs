@@ -460,8 +460,8 @@ fn answers_that_nobody_takes_are_bounded() {
 
     let mut rig = Rig::new();
     rig.manage(u32::MAX);
-    let path = format!("/queues/{}", "q".repeat(50_000));
-    (0..100).for_each(|_| rig.ask("GET", &path));
+    let path = format!("/queues/{}", "q".repeat(900));
+    (0..5000).for_each(|_| rig.ask("GET", &path));
     assert!(rig.connection.unsent_bytes() < 4_300_000 && rig.connection.take_read() == 0);
     rig.connection.take_bytes();
     assert!(rig.pass(0).contains(&"404".into()) && rig.connection.take_read() > 0);

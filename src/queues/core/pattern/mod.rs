@@ -139,7 +139,9 @@ mod tests {
 
     #[test]
     fn what_can_not_be_matched_is_refused() {
-        let deep = "(?=".repeat(2000) + &")".repeat(2000);
+        let deep = Pattern::new(&("(?=".repeat(2000) + &")".repeat(2000))).unwrap_err();
+        assert!(deep.len() < 400 && deep.ends_with("the limit of 50 levels"));
+
         for pattern in [
             "(",
             "*",
@@ -155,7 +157,6 @@ mod tests {
             "[b-a]",
             "((a{100}){100}){100}",
             "((?=){9999}){9999}",
-            &deep,
         ] {
             assert!(Pattern::new(pattern).unwrap_err().contains(pattern));
         }
