@@ -17,8 +17,6 @@ pub enum Op {
     /// Asks for a job that the worker is still running.
     Claim,
     Done,
-    /// Announces a job that was done with `is_quiet`.
-    Announce,
     Fail,
     Release,
     Retry,
@@ -63,7 +61,6 @@ pub struct Request {
     /// The status of an HTTP response.
     pub status: Option<u16>,
     pub pause: PauseState,
-    pub is_quiet: bool,
     /// The client's name, the options of a new job, a failure, progress, or why there is no result.
     /// The server only keeps it.
     pub note: String,

@@ -365,12 +365,7 @@ impl Connection {
                 // Another worker may have got the job meanwhile.
                 self.notices
                     .extend((is_done && request.tag == 0).then_some(Notice::Cancelled));
-                self.notices
-                    .extend((is_done && !request.is_quiet).then(|| Notice::done(request)));
-            }
-            Op::Announce => {
-                self.notices.push(Notice::done(request));
-                self.send(&Response::Reply { call, ok: true });
+                self.notices.extend(is_done.then(|| Notice::done(request)));
             }
             Op::Pause | Op::Resume => {
                 self.change_pause(now, &request, queues);
