@@ -33,12 +33,21 @@ export async function watchCatalog(name, clusterId, on, signal) {
  * @param {string} name
  * @param {string} clusterId
  */
-export function isDeleted(name, clusterId) {
+export async function isDeleted(name, clusterId) {
+  const stored = await storedIdOf(name)
+  return stored !== undefined && stored !== clusterId
+}
+
+/**
+ * The id of the stored cluster with this name. Null if there is none, and undefined if the browser does not tell.
+ * @param {string} name
+ */
+export function storedIdOf(name) {
   const probe = async () => {
     const database = await openCatalog(name)
-    return !database || isOfOtherCluster(database, clusterId).finally(() => database.close())
+    return database && idIn(database).finally(() => database.close())
   }
-  return within(ANSWER_WAIT_MS, probe(), Error).catch(() => false)
+  return within(ANSWER_WAIT_MS, probe(), Error).catch(() => undefined)
 }
 
 /**
@@ -95,19 +104,19 @@ function untilClosed(database, clusterId, signal) {
     signal.addEventListener('abort', closed)
     database.onclose = closed
     database.onversionchange = ({ newVersion }) => end(newVersion === null)
-    isOfOtherCluster(database, clusterId).then(
-      (isOther) => isOther && end(true),
+    idIn(database).then(
+      (id) => id !== clusterId && end(true),
       () => sleep(RETRY_MS, signal).then(closed),
     )
   })
 }
 
 /**
- * True if the catalog is empty or has another cluster's id. Rejects if it can't be read.
+ * The cluster's id in a catalog, or null if that is empty. Rejects if it can't be read.
  * @param {IDBDatabase} database
- * @param {string} clusterId
+ * @returns {Promise<string | null>}
  */
-async function isOfOtherCluster(database, clusterId) {
+async function idIn(database) {
   /** @type {Uint8Array | undefined} */
   const stored = await new Promise((resolve, reject) => {
     const request = database.transaction('meta').objectStore('meta').get('cluster')
@@ -117,5 +126,5 @@ async function isOfOtherCluster(database, clusterId) {
       reject(request.error)
     }
   })
-  return !stored || JSON.parse(new TextDecoder().decode(stored)).clusterId !== clusterId
+  return (stored && JSON.parse(new TextDecoder().decode(stored)).clusterId) ?? null
 }

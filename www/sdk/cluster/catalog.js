@@ -453,20 +453,17 @@ export async function deleteData(name) {
  * @param {string} database
  * @param {string} whose
  */
-function deleteInTime(database, whose) {
-  return within(
-    DELETE_WAIT_MS,
-    deleteDatabase(database),
-    () =>
-      new KafkaJSNonRetriableError(
-        coded(
-          'notDeleted',
-          "The data of {name} can't be deleted: another tab still has it open, or the browser has not closed it yet for a worker that ended",
-          { name: whose },
-        ),
-      ),
+const deleteInTime = (database, whose) => within(DELETE_WAIT_MS, deleteDatabase(database), () => notDeleted(whose))
+
+/** @param {string} whose */
+export const notDeleted = (whose) =>
+  new KafkaJSNonRetriableError(
+    coded(
+      'notDeleted',
+      "The data of {name} can't be deleted: another tab still has it open, or the browser has not closed it yet for a worker that ended",
+      { name: whose },
+    ),
   )
-}
 
 /**
  * @param {any} error

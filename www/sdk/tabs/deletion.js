@@ -1,6 +1,9 @@
 // Deletes the data of a cluster that tabs share. Only the tab with the owner's lock may do that.
+//
+// Neither a request to a frozen owner nor one to IndexedDB can be taken back. So a deletion that fails still closes the
+// cluster in all tabs, or they would acknowledge writes that it may yet delete.
 import { sleep } from '../platform/index.js'
-import { READY_WAIT_MS, deleteData } from '../cluster/index.js'
+import { READY_WAIT_MS, deleteData, notDeleted, storedIdOf } from '../cluster/index.js'
 
 /** The pause between two attempts of `destroy` while the owner changes, in ms. */
 const DESTROY_RETRY_MS = 20
@@ -12,8 +15,8 @@ const DESTROY_RETRY_MS = 20
  * @property {AbortSignal} closed
  * @property {() => { owning: import('./owned-cluster.js').OwnedCluster | null,
  *   joined: import('./joined-cluster.js').Joined |
- *   null, starting: Promise<void> | null, released: Promise<void> | undefined, reason: string }} state
- * @property {() => Error} nobody
+ *   null, starting: Promise<void> | null, released: Promise<void> | undefined, reason: string,
+ *   clusterId: string | undefined }} state
  * @property {(reason: string) => void} close
  */
 
@@ -49,8 +52,17 @@ export class Deletion {
   run() {
     this.pending ??= (this.#tab.closed.aborted ? this.#destroyClosed() : this.#destroyOpen()).finally(() => {
       this.pending = null
+      if (this.#tab.closed.aborted) return
+      this.#presence.say({ type: 'destroying' })
+      this.#tab.close('destroyed')
     })
     return this.pending
+  }
+
+  /** For another tab. If this one was frozen and has lost the lock meanwhile, the data may be newer than the request. */
+  async runIfOwner() {
+    if ((await this.#presence.owners())?.includes(this.#presence.id)) await this.run()
+    else this.#tab.close('destroyed')
   }
 
   /**
@@ -58,13 +70,13 @@ export class Deletion {
    * @returns {Promise<void>}
    */
   async #destroyOpen() {
-    const { closed, state, nobody } = this.#tab
+    const { closed, state } = this.#tab
     const deadline = performance.now() + READY_WAIT_MS
     while (!closed.aborted) {
       while (state().starting) await state().starting
       const { owning, joined } = state()
       if (owning?.hold) return this.#delete(owning.hold)
-      if (performance.now() > deadline) throw nobody()
+      if (performance.now() > deadline) throw notDeleted(`'${this.#name}'`)
       if (joined) {
         // The owner ends the link when it is done, which comes before the result.
         await joined.call('destroy', []).catch((error) => {
@@ -80,7 +92,10 @@ export class Deletion {
   }
 
   async #destroyClosed() {
-    await this.#tab.state().released
+    const { released, clusterId } = this.#tab.state()
+    await released
+    // This tab's cluster is gone already if a later one has its name, as after the next login.
+    if (clusterId && ((await storedIdOf(this.#name)) ?? clusterId) !== clusterId) return
     const hold = await this.#lock.claimSoon('this tab has closed it')
     await this.#delete(hold)
   }

@@ -282,8 +282,8 @@ export class Ownership {
         starting: this.#starting,
         released: this.#released,
         reason: this.#lastOwnerEndReason,
+        clusterId: this.#clusterId,
       }),
-      nobody: () => this.#noOwnerError(),
       close: (reason) => this.#close(reason),
     })
 
@@ -405,7 +405,7 @@ export class Ownership {
         storageLost: () => isOurs() && this.#restartBrokers(owning),
       })
       if (epoch !== null) this.#epoch = epoch
-      owning.invite(cluster, epoch ?? 0, () => this.destroy())
+      owning.invite(cluster, epoch ?? 0, () => (hold ? this.#deletion.runIfOwner() : this.destroy()))
       if (!isFirstOpen)
         this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, ...ownerReason(this.#lastOwnerEndReason) })
 
@@ -842,9 +842,15 @@ export class Ownership {
         else this.#search?.ask()
         break
       case 'destroying':
-        if (this.#opening || this.#role !== 'waiting' || this.#ownedCluster) break
-        this.#lastOwnerEndReason = 'destroyed'
-        this.#close()
+        // A joined tab that has asked for it waits until the owner is done.
+        if (this.#opening || (this.#deletion.pending && this.#joined)) break
+        // The tab that has asked reports a failure.
+        if (this.#ownedCluster) this.#deletion.runIfOwner().catch(() => {})
+        else if (this.#joined) this.#joined.end('destroyed')
+        else {
+          this.#lastOwnerEndReason = 'destroyed'
+          this.#close()
+        }
         break
       case 'handOver':
         this.#handOver(message.tab)

@@ -1,0 +1,47 @@
+// A logout deletes its own cluster and no later work, whatever the other tabs are doing.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { openChromium } from '../../support/browser.mjs'
+import { startRelease } from '../../support/releases.mjs'
+import { LIMIT, adding, album, closes, freeze, hasAll } from '../../support/updates.mjs'
+
+async function tabsOf(t) {
+  const site = await startRelease(t)
+  const browser = await openChromium(t)
+  return () => browser.open(site.blank)
+}
+
+test('a tab whose cluster was destroyed does not destroy the next one of its name', LIMIT, async (t) => {
+  const openTab = await tabsOf(t)
+  const stale = await adding(await openTab(), 1)
+  const tab = await adding(await openTab(), 2)
+  await album(tab, 'destroy')
+  await closes(stale)
+
+  await adding(tab, 3)
+  await album(stale, 'destroy')
+  await album(tab, 'close')
+  await album(stale, 'destroy')
+  await album(tab, 'open')
+  await hasAll(tab, [3])
+})
+
+test('a destroy beside a frozen owner closes all tabs, and can be finished when that wakes up', LIMIT, async (t) => {
+  const openTab = await tabsOf(t)
+  const owner = await adding(await openTab(), 1)
+  const others = [await adding(await openTab(), 2), await adding(await openTab(), 3)]
+  await album(owner, 'beginUpload')
+  const resume = await freeze(owner)
+
+  // Whether the browser lets it succeed depends on what the owner was doing.
+  await album(others[0], 'destroy').catch((error) => assert.match(error.message, /can't be deleted/))
+  for (const page of others) {
+    await closes(page)
+    await assert.rejects(album(page, 'add', 9), /closed/)
+  }
+
+  await resume()
+  await closes(owner)
+  await album(others[0], 'destroy')
+  await hasAll(await adding(others[0], 4), [4])
+})
