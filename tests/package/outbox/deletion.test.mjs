@@ -52,6 +52,22 @@ for (const [name, deleteAll] of Object.entries(DELETIONS)) {
       assert.deepEqual(new Set(server.accepted), new Set(['after ann', 'after ben', 'after cy']))
     })
 
+  test(`a record that the server refuses after ${name} becomes no dead letter`, async (t) => {
+    const app = await setUp(t)
+    const { promise: answer, resolve } = Promise.withResolvers()
+    let isSent = false
+    const outbox = await app.start({
+      send: (records) => (isSent ? app.server.send(records) : ((isSent = true), answer)),
+    })
+    await app.write('deleted')
+    await until('it is being sent', () => isSent)
+    await deleteAll(app)
+    resolve(new Response(null, { status: 422 }))
+    await app.write('next')
+    await until('the next record has arrived', () => app.server.accepted.includes('next'))
+    assert.deepEqual(await outbox.failed(), [])
+  })
+
   test(`${name} aborts the request that is running`, async (t) => {
     const app = await setUp(t)
     let request
@@ -76,22 +92,43 @@ test('the records after the deleted ones are sent, and one flush tells of the lo
   assert.deepEqual(server.accepted, ['c'])
 })
 
-test('a failed record that is being retried is not sent after a reset', async (t) => {
-  const { cluster, server, start, write } = await setUp(t)
-  server.answer = () => 422
-  const outbox = await start()
-  await write('refused')
-  await until('it has failed', () => outbox.getSnapshot().failed)
-  server.answer = () => 401
-  await outbox.retry((await outbox.failed())[0].id)
-  await until('the retry waits for a login', () => outbox.getSnapshot().failing)
+for (const [name, failed] of [
+  ['reset', []],
+  ['deleteTopics', ['refused']],
+])
+  test(`a failed record that is being retried is not sent after ${name}`, async (t) => {
+    const app = await setUp(t)
+    const { server, start, write } = app
+    server.answer = () => 422
+    const outbox = await start()
+    await write('refused')
+    await until('it has failed', () => outbox.getSnapshot().failed)
+    server.answer = () => 401
+    await outbox.retry((await outbox.failed())[0].id)
+    await until('the retry waits for a login', () => outbox.getSnapshot().failing)
 
-  await cluster.reset()
-  server.answer = () => 200
-  outbox.tryNow()
-  await write('next')
-  await until('the next record has arrived', () => server.accepted.length > 0)
-  assert.deepEqual(server.accepted, ['next'])
+    await DELETIONS[name](app)
+    server.answer = () => 200
+    outbox.tryNow()
+    await write('next')
+    await until('the next record has arrived', () => server.accepted.length > 0)
+    assert.deepEqual(server.accepted, ['next'])
+    assert.deepEqual(
+      (await outbox.failed()).map(({ value }) => value.text()),
+      failed,
+    )
+  })
+
+test('a count that a reset overtakes ends, so that flush does not blame the server', async (t) => {
+  const { cluster, server, start, write } = await setUp(t)
+  server.answer = () => 401
+  const outbox = await start()
+  const fault = cluster.injectFault({ api: 'Fetch', topic, error: 'NOT_LEADER_OR_FOLLOWER', count: 'always' })
+  await write('a')
+  await fault.fired({ count: 4 })
+  await cluster.reset({ keepDefinitions: true })
+  await assert.rejects(outbox.flush({ timeout: 20_000 }), withCode('outboxTopicDeleted'))
+  await until('nothing waits', () => outbox.getSnapshot().waiting === 0)
 })
 
 test('the outboxes of several tabs go on after resets, also one that starts or stops meanwhile', async (t) => {

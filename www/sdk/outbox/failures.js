@@ -170,6 +170,12 @@ export class Failures {
     await Promise.all(outdated.map((letter) => this.decisions.decide(letter, 'refuse')))
   }
 
+  /** Makes all letters that are to be sent again fail. */
+  async refuseRetries() {
+    await Promise.all(this.retrying.map((letter) => this.decisions.decide(letter, 'refuse')))
+    await this.#sort()
+  }
+
   /**
    * True if a record has a dead letter, because a tab has ended between writing that and its commit.
    * @param {Undelivered} undelivered

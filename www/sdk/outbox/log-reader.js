@@ -1,4 +1,5 @@
 // Reads ranges of the outbox's topics. Unlike a consumer, it fetches nothing between calls.
+import { KafkaJSError } from '../base/index.js'
 import { BatchReader, decodeBatches, topicIdOf } from '../kafka/index.js'
 import { copyOf } from './records.js'
 
@@ -12,7 +13,7 @@ import { copyOf } from './records.js'
 const FETCH_BYTES = 1 << 20
 const BYTES_FOR_PLACE = 4096
 
-/** How long a fetch waits before the reader looks whether the topic is still there, in ms. */
+/** How long a fetch waits before the reader looks whether the records are still there, in ms. */
 const FIRST_TRY_MS = 1000
 
 /** A name that is too long belongs to no topic either. */
@@ -53,13 +54,17 @@ export class LogReader {
   }
 
   /**
-   * A fetch from a topic that was just deleted fails only after its whole timeout.
+   * A fetch from a topic that was just deleted fails only after its whole timeout, and so does one below the start that
+   * a reset has set.
    * @param {{ topic: string, partition: number, offset: number, maxBytes: number | undefined }} request
    */
   #fetch(request) {
     return this.#reader.fetch({ ...request, timeout: FIRST_TRY_MS }).catch(async () => {
-      await topicIdOf(this.#admin, request.topic)
-      return this.#reader.fetch(request)
+      const { topic, partition, offset } = request
+      const [start] = await this.#admin.listOffsets({ topic, partitions: [partition], at: 'logStart' })
+      if (offset >= Number(start.offset)) return this.#reader.fetch(request)
+      const deleted = new KafkaJSError(`Offset ${offset} of ${topic}-${partition} was deleted`)
+      throw Object.assign(deleted, { type: 'OFFSET_OUT_OF_RANGE' })
     })
   }
 

@@ -169,6 +169,9 @@ export class Partitions {
     const committed = commits.get(partition) ?? NOTHING_COMMITTED
 
     let undelivered = await earlier
+    // The dead letters outlive their topic, but must not be sent after its deletion unless the program asks again.
+    if (undelivered && undelivered.topicId !== topicId && undelivered.letters.length > 0)
+      await this.#retryUntilStopped(() => this.#parts.failures.refuseRetries())
     const progress = await this.#validProgress(partition, committed, topicId)
     if (this.#parts.signal.aborted) return undelivered ?? null
 

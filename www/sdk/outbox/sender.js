@@ -260,7 +260,7 @@ export class Sender {
    * @param {Error} error
    */
   async #handleFailure(undelivered, keyQueue, records, error) {
-    const { options, failures, log, showError, counted } = this.#parts
+    const { options, partitions, failures, log, showError, counted } = this.#parts
     const { partition } = undelivered
     const [record] = records
     const tries = undelivered.triesOf(record)
@@ -277,6 +277,8 @@ export class Sender {
     if (records.length > 1) return !isRefused
     if (!isRefused && tries <= (options.retry.retries ?? Infinity)) return true
 
+    // A dead letter would bring back a record that was deleted during its request.
+    if (!(await partitions.confirm(undelivered))) return false
     const letter = undelivered.letterOf(record)
     const storing = letter
       ? failures.decisions.decide(letter, 'refuse', { tries, message: error.message })
