@@ -104,6 +104,9 @@ test('a refusal in the JSON of a 2xx is no acceptance, whatever its type and cli
     ['again', `${' '.repeat(5000)}${REFUSAL}\n`],
     ['again', REFUSAL.padEnd(1 << 20)],
     ['again', REFUSAL.slice(0, 20)],
+    ['again', '<br />\n<b>Fatal error</b>: Uncaught PDOException'],
+    ['again', `<!-- login -->\n${PAGE}`, ''],
+    ['again', `<?xml version="1.0"?>${PAGE}`, 'text/plain'],
     ['dead', { status: 422, title: 'No such product' }],
   ])
 })
@@ -115,6 +118,7 @@ test('an ordinary body stays an acceptance', (t) => {
     rows,
     { id: 7, status: 2, statusText: 'Shipped' },
     ...[{ data: {}, errors: [] }, { errors: null }, { error: null }, { error: false }, { error: 0 }, { error: '' }],
+    { ok: true, error: [] },
     ...[{ data: { error: 'a column' } }, { note: '<html> is a tag' }, {}, [], true, 0, '', 'null', 'OK', 'fine'],
   ]
   return check(t, [

@@ -79,7 +79,9 @@ async function judgeObject(result, policy, seen = new Set()) {
   if (status === 'rejected' && 'reason' in result) return failureOfThrown(result.reason)
   if (status === 'fulfilled' && 'value' in result) return judge(() => result.value, policy, seen)
   // Many libraries resolve with `{ data, error }` instead of throwing.
-  if (error && typeof error !== 'function') return failureOfThrown((error === true && reasonIn(result)) || error)
+  // PHP's empty `error` is a list.
+  if (error && typeof error !== 'function' && !(Array.isArray(error) && error.length === 0))
+    return failureOfThrown((error === true && reasonIn(result)) || error)
   if (hasErrors(result)) return failureOfThrown(result.errors[0])
   if (ok === false) return { error: new Error(`The result has ok: false${suffixOf(reasonIn(result))}`) }
 
