@@ -4,12 +4,14 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { certificate } from '../../../support/certificates.mjs'
 import { kafka } from '../../../support/compose/projects.mjs'
-import { folderWith } from '../../../support/folders.mjs'
+import { contentsOf, folderWith } from '../../../support/folders.mjs'
 import { defer, gateway, kafkajs, open, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { client } from '../../../support/queue-ports.mjs'
+import { refusalOf } from '../cli/refusal.mjs'
 import { GETS_IN, call, start } from './access-tools.mjs'
 
 const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
@@ -272,17 +274,14 @@ test("a registry that can't ask the authorizer stays closed", async (t) => {
   assert.equal(await statusOf(opened.at['schema registry'], '', 'GET /subjects'), 403)
 })
 
-test('a grant or an authorizer that is deleted from a file does not stay in the data folder', async (t) => {
+test("a grant that is deleted from a file leaves the data folder, but an authorizer doesn't", async (t) => {
   const folder = folderWith(t, {})
-  async function topicsWith(environment) {
+  function flagsWith(environment) {
     const k = kafka({ ...environment, KAFKA_CREATE_TOPICS: 'salaries:1:1' }, { ports: ['9092'] })
-    const run = await start(
-      t,
-      '--config-file',
-      folderWith(t, { 'compose.yml': { services: { k } } }),
-      '--data-dir',
-      folder,
-    )
+    return ['--config-file', folderWith(t, { 'compose.yml': { services: { k } } }), '--data-dir', folder]
+  }
+  async function topicsWith(environment, ...flags) {
+    const run = await start(t, ...flagsWith(environment), ...flags)
     const { topics, admin } = clientAt(t, run.at['Kafka PLAINTEXT'])
     return topics().finally(() => admin.disconnect().then(run.stop))
   }
@@ -290,7 +289,36 @@ test('a grant or an authorizer that is deleted from a file does not stay in the 
   const grants = { KAFKA_SUPER_USERS: 'User:ANONYMOUS', KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' }
   assert.deepEqual(await topicsWith({ ...on, ...grants }), ['salaries'])
   assert.deepEqual(await topicsWith(on), [])
+
+  const before = contentsOf(folder)
+  const refusal = await refusalOf(t, 2, '--port', '0', ...flagsWith({}))
+  assert.match(
+    refusal,
+    /the data folder has Kafka's access rules.*--unset-config authorizer.class.name.*--insecure-ports/,
+  )
+  assert.ok(isDeepStrictEqual(contentsOf(folder), before))
+
+  // One flag holds for its start, and the other for good.
+  assert.deepEqual(await topicsWith({}, '--insecure-ports'), ['salaries'])
+  assert.deepEqual(await topicsWith({}), [])
+  assert.deepEqual(await topicsWith(on), [])
+  assert.deepEqual(await topicsWith({}, '--unset-config', 'authorizer.class.name'), ['salaries'])
   assert.deepEqual(await topicsWith({}), ['salaries'])
+})
+
+test('the authorizer that a restore has stored holds beside a file without one', async (t) => {
+  const source = await open(t, { brokers: 1, config: AUTHORIZER, topics: ['salaries'] })
+  const dataDir = folderWith(t, {})
+  const target = await open(t, { brokers: 1, config: {}, dataDir })
+  await target.restore(await source.snapshot())
+  await target.close()
+
+  const compose = folderWith(t, { 'compose.yml': { services: { k: kafka({}, { ports: ['9092'] }) } } })
+  for (let starts = 0; starts < 2; starts++) {
+    const run = await start(t, '--config-file', compose, '--data-dir', dataDir)
+    const { topics, admin } = clientAt(t, run.at['Kafka PLAINTEXT'])
+    assert.deepEqual(await topics().finally(() => admin.disconnect().then(run.stop)), [])
+  }
 })
 
 test("beside a file's unknown authorizer, only the ports without Kafka's data open", async (t) => {

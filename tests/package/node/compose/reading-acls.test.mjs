@@ -329,7 +329,7 @@ test("a file's principal builder counts beside the authorizer that a data folder
     folderWith(t, { 'tabmq.json': JSON.stringify({ catalog: { settings: { config }, fromFiles } }) })
   assert.match(unenforcedOf(plan, [], folder({})), /com.Names/)
   assert.equal(unenforcedOf(plan, [['authorizer.class.name', null]], folder({})), undefined)
-  assert.equal(unenforcedOf(plan, [], folder(config)), undefined)
+  assert.throws(() => unenforcedOf(plan, [], folder(config)), /the file names no authorizer/)
   assert.equal(unenforcedOf(plan, [], undefined), undefined)
 })
 

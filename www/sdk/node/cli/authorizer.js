@@ -10,8 +10,8 @@ import { storedIn } from '../folder/read-folder.js'
 /** @typedef {[name: string, value: string | null][]} Configs */
 
 /**
- * Why tabmq can't enforce Kafka's authorization in this start, as a clause that follows "because". It refuses to load
- * a snapshot whose rules would not hold, before anything has started.
+ * Why tabmq can't enforce Kafka's authorization in this start, as a clause that follows "because". It refuses a start
+ * in which the rules of a snapshot or of the data folder would not hold, before anything has changed.
  * @param {Plan | undefined} plan
  * @param {Configs} configFlags
  * @param {string | undefined} dataDir
@@ -21,29 +21,31 @@ export function unenforcedOf(plan, configFlags, dataDir, { snapshot, insecure } 
   if (plan?.unenforced) return plan.unenforced
   const given = byName([...(plan?.configs ?? []), ...configFlags].map(([name, value]) => [name, value ?? '']))
   const cause = unenforcedIn([given, ...(plan?.brokers ?? []).map(({ config }) => config)])
-  const isOn = () => brokersAuthorizer(given[AUTHORIZER] ?? keptAuthorizer(plan, dataDir))
-  if (cause && isOn()) return cause
+  const { settings, fromFiles } = Object(dataDir && storedIn(dataDir)?.catalog)
+  const stored = settings?.config?.[AUTHORIZER] ?? ''
+  // A file for Kafka replaces what earlier files have set.
+  const kept = plan?.brokers.length && fromFiles?.[AUTHORIZER] === stored ? '' : stored
+  const isOn = brokersAuthorizer(given[AUTHORIZER] ?? kept)
+  if (cause && isOn) return cause
+
+  const wayOut = 'use --insecure-ports to open the ports without these rules, for this machine only'
+  if (!isOn && brokersAuthorizer(given[AUTHORIZER] ?? stored)) {
+    const lack = "the data folder has Kafka's access rules, and the file names no authorizer"
+    if (insecure) return lack
+    refuse(
+      `--config-file: ${lack}. Put it back, add --unset-config ${AUTHORIZER} to end these rules for good, or ${wayOut}`,
+      2,
+    )
+  }
   if (!snapshot?.hasAuthorizer || brokersAuthorizer(given[AUTHORIZER] ?? '')) return undefined
 
   const lack = "the snapshot has Kafka's access rules, and this start names no authorizer"
   if (insecure) return lack
-  if (isOn()) return undefined
+  if (isOn) return undefined
   return refuse(
-    `--load: ${lack}. Add --config ${AUTHORIZER}=${STANDARD_AUTHORIZER} with your super.users, or use --insecure-ports to open the ports without these rules, for this machine only`,
+    `--load: ${lack}. Add --config ${AUTHORIZER}=${STANDARD_AUTHORIZER} with your super.users, or ${wayOut}`,
     2,
   )
-}
-
-/**
- * The authorizer of an earlier start, or ''. One that a file has set doesn't count if this start has a file for Kafka.
- * @param {Plan | undefined} plan
- * @param {string | undefined} dataDir
- * @returns {string}
- */
-function keptAuthorizer(plan, dataDir) {
-  const { settings, fromFiles } = Object(dataDir && storedIn(dataDir)?.catalog)
-  const stored = settings?.config?.[AUTHORIZER] ?? ''
-  return plan?.brokers.length && fromFiles?.[AUTHORIZER] === stored ? '' : stored
 }
 
 /**

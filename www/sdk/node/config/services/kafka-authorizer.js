@@ -59,7 +59,7 @@ export function authorizerOf(brokers, overridden, warn) {
   if (guarded.length === 0 && !unenforced && !overridden.includes(AUTHORIZER))
     for (const name of brokers.flatMap(misspeltAuthorizers))
       warn(`${name} doesn't set ${AUTHORIZER}, and without that config no ACLs are checked. Check its spelling`)
-  // Kafka's own authorizer guards the other ports. As a config of the file, it goes when the file is corrected.
+  // Kafka's own authorizer guards the other ports.
   if (unenforced) shared[AUTHORIZER] ||= STANDARD_AUTHORIZER
 
   // A file with an authorizer sets all three, so that no grant in a data folder adds to its rules.
