@@ -283,13 +283,17 @@ export function controlAccess({ isGuarded, authorizer, ...kafka }, queues, flags
   if (!superUsers) return logins
 
   const isUsable = superUsers.some((name) => Object.hasOwn(flags.users ?? kafka.users ?? {}, name))
-  const cause = unenforced ?? 'it is for the users in super.users, and none of them has a password'
+  const [lack, cure] =
+    superUsers.length === 0
+      ? ['which is empty', 'Set super.users, as in User:admin']
+      : ['and none of them has a password', 'Give one a password']
+  const cause = unenforced ?? `it is for the users in super.users, ${lack}`
   if (!isUsable && flags.insecure)
     return { ...logins, warning: logins.warning ?? `the control port is open without access rules, because ${cause}` }
 
   const restricted = controlLoginsOf(withRealms(true), { ...flags, insecure: flags.insecure && isUsable })
   if (restricted.realms.length === 0) return restricted
-  const lockout = `the control port serves only /ready and /health, because ${cause}. Use --insecure-ports to open it`
+  const lockout = `the control port serves only /ready and /health, because ${cause}. ${unenforced ? 'Use' : `${cure}, or use`} --insecure-ports to open it`
   return isUsable
     ? { ...restricted, superUsers, advice: `The user must be in super.users. ${restricted.advice}` }
     : { ...restricted, superUsers, advice: `${lockout[0].toUpperCase()}${lockout.slice(1)}.`, warning: lockout }

@@ -517,6 +517,16 @@ test("a queue service's rules close the control port, and --insecure-ports leave
   assert.deepEqual([admitted(false), admitted(true)], [[], ['admin']])
 })
 
+test('a control port that admits nobody says what its super users lack', () => {
+  function warningOf(superUsers) {
+    const authorizer = { superUsers, admitsAnonymous: false, hasPorts: true }
+    const realm = { name: 'k', users: { ann: 'p' }, isGuarded: true, authorizer }
+    return controlAccess(realm, { realm: undefined, unenforced: undefined }, { host: '::1' }).warning
+  }
+  assert.match(warningOf([]), /super.users, which is empty. Set super.users/)
+  assert.match(warningOf(['admin']), /none of them has a password. Give one a password/)
+})
+
 test("mapping rules give Kafka's names, or are refused", () => {
   const rules = String.raw`RULE:^CN=([\w-.]+),OU=Apps(,.*)?$/$1/, RULE:^CN=(.*?),\s?OU=(a\/b|c),.*/$1\$$2/U,,RULE:.*[Cc][Nn]=(\d+)/n$1/L`
   const names = ['CN=a-b.c,OU=Apps,O=x', 'CN=ann,OU=a/b,O=x', 'O=x,cn=7', 'CN=7,O=x']
