@@ -1,5 +1,6 @@
 // Turns a user's bytes into text, for the page and the command. The byte order mark decides the encoding, and without
-// one it is UTF-8. Anything else is refused, because a guess could change a name or a password.
+// one it is UTF-8, unless the format declares another. Anything else is refused, because a guess could change a name or
+// a password.
 
 /** @type {Record<string, number[]>} */
 const MARKS = { 'utf-8': [0xef, 0xbb, 0xbf], 'utf-16le': [0xff, 0xfe], 'utf-16be': [0xfe, 0xff] }
@@ -21,10 +22,11 @@ export const markedEncoding = (head) =>
 /**
  * Returns a strict decoder that drops the byte order mark.
  * @param {Uint8Array} head the first bytes
+ * @param {string} [declared] the encoding of a text without a mark
  * @throws {TextError} if the first line has a zero. UTF-32, and UTF-16 without a mark, would otherwise pass as valid
  */
-export function decoderFor(head) {
-  const encoding = markedEncoding(head) ?? 'utf-8'
+export function decoderFor(head, declared = 'utf-8') {
+  const encoding = markedEncoding(head) ?? declared
   if (/^[^\n]*\n?\0/.test(new TextDecoder(encoding).decode(head.subarray(0, HEAD_BYTES))))
     throw new TextError('the text is binary, UTF-32, or UTF-16 without a byte order mark. Save it as UTF-8')
   return new TextDecoder(encoding, { fatal: true })
@@ -39,10 +41,11 @@ export function decoderFor(head) {
  * Decodes a whole file.
  * @param {Uint8Array} bytes
  * @param {WithoutComments} [withoutComments] lets comments have any bytes, as the programs that own the format do
+ * @param {string} [declared] as in `decoderFor`
  * @throws {TextError}
  */
-export function decodeText(bytes, withoutComments) {
-  const decoder = decoderFor(bytes)
+export function decodeText(bytes, withoutComments, declared) {
+  const decoder = decoderFor(bytes, declared)
   try {
     return decoder.decode(bytes)
   } catch (cause) {
@@ -62,8 +65,9 @@ const withLineFeeds = (text) => text.replace(/\r\n?/g, '\n')
  * A file's text, with `\n` at the end of each line. Throws as `decodeText` does.
  * @param {Uint8Array} bytes
  * @param {WithoutComments} [withoutComments]
+ * @param {string} [declared]
  */
-export const textOf = (bytes, withoutComments) => withLineFeeds(decodeText(bytes, withoutComments))
+export const textOf = (bytes, withoutComments, declared) => withLineFeeds(decodeText(bytes, withoutComments, declared))
 
 /**
  * @param {RegExp} tokens matches what may hide a comment's sign, and comments, which are its group and end the match

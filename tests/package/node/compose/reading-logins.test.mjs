@@ -79,6 +79,18 @@ test("users.properties has Java's escapes, separators and continued lines", (t) 
   assert.throws(() => mounting(t, { 'artemis-users.properties': 'a=p\\users' }), /users\.properties has \\u without/)
 })
 
+test('an XML file is read in the encoding that it declares', (t) => {
+  const xml = inLatin1(withUsers(`<description>réglage</description>${user('a', 'sécret')}`))
+  // As in ActiveMQ, the declaration counts even if an editor has saved the file as UTF-8.
+  for (const [encoding, password] of /** @type {const} */ ([
+    ['latin1', 'sécret'],
+    ['utf8', 'sÃ©cret'],
+  ])) {
+    const [{ users, doubts }] = mounting(t, { 'activemq.xml': Buffer.from(xml, encoding) }).queueServices
+    assert.deepEqual([users, doubts], [{ a: password }, []])
+  }
+})
+
 test("an XML file that can't be parsed closes the ports, and the warning has no password", (t) => {
   for (const [contents, cause] of /** @type {const} */ ([
     [withUsers(user('a', 'x&secret;')), /line 3 is not well-formed XML/],
@@ -89,7 +101,7 @@ test("an XML file that can't be parsed closes the ports, and the warning has no 
     ['<a>'.repeat(101) + '</a>'.repeat(101), /nested more than 100 levels deep/],
     [Buffer.from(withUsers(user('a', 'sécret')), 'latin1'), /line 3 is not UTF-8\. Save/],
     [Buffer.from(withUsers(user('a', 'secret')), 'utf16le'), /without a byte order mark\. Save/],
-    [inLatin1(withUsers(user('a', 'sécret'))), /declares ISO-8859-1/],
+    [inLatin1(withUsers(user('a', 'sécret'))).replace('ISO-8859-1', 'Klingon'), /klingon.* not supported/i],
     [withUsers('<xi:include href="more/login.xml"/>'), /includes more\/login\.xml, which is not mounted/],
     [withUsers('<xi:include href="more/activemq.xml"/>'), /includes more\/activemq\.xml/],
     ['<plugins><xi:include href="login.xml"/></plugins>', /includes login\.xml/],

@@ -1,4 +1,5 @@
 // Reads the files that a config file refers to.
+import { isAscii } from 'node:buffer'
 import { closeSync, fstatSync, openSync, readSync, readdirSync, statSync } from 'node:fs'
 import { pemTextOf, textOf } from '../../base/index.js'
 
@@ -67,8 +68,17 @@ export const readBytes = (path, bytesMax) => (isFile(path) ? readLimited(path, b
  */
 export function readText(path, bytesMax, withoutComments) {
   const bytes = readBytes(path, bytesMax)
-  return bytes && within(path, () => textOf(bytes, withoutComments))
+  return bytes && within(path, () => textOf(bytes, withoutComments, declaredEncoding(bytes)))
 }
+
+/**
+ * The encoding in an XML declaration. It doesn't matter for ASCII, and Java knows more names than `TextDecoder`.
+ * @param {Buffer} bytes
+ */
+const declaredEncoding = (bytes) =>
+  isAscii(bytes)
+    ? undefined
+    : /^<\?xml\s[^>]*encoding\s*=\s*["'](?!utf)([\w.-]+)/i.exec(bytes.toString('latin1', 0, 200))?.[1]
 
 /**
  * Puts a file's path before the errors of reading it.

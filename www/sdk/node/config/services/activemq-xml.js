@@ -1,6 +1,6 @@
 // The mounted files of an ActiveMQ Classic or Artemis service, and the elements of its XML.
 import { posix } from 'node:path'
-import { XmlDeclaration, XmlDocumentType, XmlElement, XmlText, parseXml } from '@rgrove/parse-xml'
+import { XmlDocumentType, XmlElement, XmlText, parseXml } from '@rgrove/parse-xml'
 
 /**
  * @typedef {import('../compose/service.js').Service} Service
@@ -92,17 +92,12 @@ function isTarget(path, href, from) {
  * @param {(href: string) => boolean} isRead whether an included file is read too
  */
 function brokerElements(text, isRead) {
-  const document = parseXml(text, { preserveXmlDeclaration: true, preserveDocumentType: true })
+  const document = parseXml(text, { preserveDocumentType: true })
   const elements = elementsBelow(document, [])
   if (!elements.some(({ tag }) => BROKER_TAGS.test(tag))) return []
 
-  const isAscii = elements.every(({ attributes }) => /^\p{ASCII}*$/u.test(Object.values(attributes).join()))
-  for (const node of document.children) {
-    if (node instanceof XmlDeclaration && !isAscii && !/^utf-/i.test(node.encoding ?? 'utf-8'))
-      throw new Error(`it declares ${node.encoding}. Declare UTF-8`)
-    if (node instanceof XmlDocumentType && node.internalSubset?.includes('<!ATTLIST'))
-      throw new Error('its DOCTYPE declares attributes')
-  }
+  if (document.children.some((node) => node instanceof XmlDocumentType && node.internalSubset?.includes('<!ATTLIST')))
+    throw new Error('its DOCTYPE declares attributes')
 
   // A login may be in an included file.
   for (const { href } of withTag(elements, 'include').map(({ attributes }) => attributes))
