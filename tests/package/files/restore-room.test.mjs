@@ -122,7 +122,7 @@ test("a batch must fit into a request, but not into the brokers' segments", asyn
 test("a folder's reserve is no room for records", async (t) => {
   const file = await snapshotOf(await open(t, ALONE), [8])
   const cluster = await open(t, { ...ALONE, dataDir: scratch(t) })
-  const statfs = t.mock.method(fs.promises, 'statfs', async () => ({ bsize: MIB, bavail: 1 }))
+  const statfs = t.mock.method(fs, 'statfsSync', () => ({ bsize: MIB, bavail: 1 }))
   await assertRefused(cluster, file)
   statfs.mock.restore()
   assert.equal((await cluster.restore(file, RESET)).records, 8)
@@ -131,7 +131,7 @@ test("a folder's reserve is no room for records", async (t) => {
 test('a folder needs room for what it stores beside the records', async (t) => {
   const file = await snapshotOf(await open(t, ALONE), Array(100).fill(1), 1, 10_000)
   const cluster = await open(t, { ...ALONE, dataDir: scratch(t) })
-  t.mock.method(fs.promises, 'statfs', async () => ({ bsize: MIB, frsize: 4096, bavail: 290 }))
+  t.mock.method(fs, 'statfsSync', () => ({ bsize: MIB, frsize: 4096, bavail: 290 }))
   await assertRefused(cluster, file)
 })
 

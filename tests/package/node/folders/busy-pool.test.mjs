@@ -22,29 +22,34 @@ function occupyPool(t) {
   }
 }
 
-test('a start, sends, jobs, confirms and a stop need no thread of the pool', { timeout: 60_000 }, async (t) => {
-  const dataDir = scratch(t)
-  defer(t, occupyPool(t))
-  let hasPoolAnswered = false
-  fs.stat(dataDir, () => (hasPoolAnswered = true))
+test(
+  'a start, sends, jobs, confirms, storage() and a stop need no thread of the pool',
+  { timeout: 60_000 },
+  async (t) => {
+    const dataDir = scratch(t)
+    defer(t, occupyPool(t))
+    let hasPoolAnswered = false
+    fs.stat(dataDir, () => (hasPoolAnswered = true))
 
-  const cluster = await open(t, { brokers: 1, config: {}, dataDir, topics: ['orders'], signal: t.signal })
-  await sendTo(cluster.kafka().producer(), 'orders', 'small')
-  await sendTo(cluster.kafka().producer(), 'orders', 'large'.repeat(100_000))
+    const cluster = await open(t, { brokers: 1, config: {}, dataDir, topics: ['orders'], signal: t.signal })
+    await sendTo(cluster.kafka().producer(), 'orders', 'small')
+    await sendTo(cluster.kafka().producer(), 'orders', 'large'.repeat(100_000))
+    assert.ok((await cluster.storage()).usage > 500_000)
 
-  const jobs = await openJobs(cluster, 'mails')
-  await jobs.add('welcome')
-  assert.equal((await new Promise((resolve) => jobs.work(resolve))).data, 'welcome')
-  await jobs.close()
+    const jobs = await openJobs(cluster, 'mails')
+    await jobs.add('welcome')
+    assert.equal((await new Promise((resolve) => jobs.work(resolve))).data, 'welcome')
+    await jobs.close()
 
-  const brokers = await cluster.listen({ amqpPort: 0 })
-  const remote = await connectKafka({ brokers })
-  defer(t, () => remote.close())
-  await sendTo(remote.producer(), 'orders', 'over TCP')
-  await (await client(t, brokers.amqpUrl)).channel.assertQueue('invoices', { durable: true })
-  await remote.close()
-  await cluster.close()
+    const brokers = await cluster.listen({ amqpPort: 0 })
+    const remote = await connectKafka({ brokers })
+    defer(t, () => remote.close())
+    await sendTo(remote.producer(), 'orders', 'over TCP')
+    await (await client(t, brokers.amqpUrl)).channel.assertQueue('invoices', { durable: true })
+    await remote.close()
+    await cluster.close()
 
-  assert.equal((await valuesOf(await open(t, { brokers: 1, config: {}, dataDir }), 'orders')).length, 3)
-  assert.equal(hasPoolAnswered, false)
-})
+    assert.equal((await valuesOf(await open(t, { brokers: 1, config: {}, dataDir }), 'orders')).length, 3)
+    assert.equal(hasPoolAnswered, false)
+  },
+)

@@ -336,14 +336,13 @@ export class DataFolder {
 
   /**
    * Like `navigator.storage.estimate`: `usage` is the bytes of the brokers' files, and `quota` adds the disk's free
-   * space.
+   * space. The calls are synchronous, because the app may have filled Node's thread pool.
    */
   async estimate() {
     let usage = 0
     for (const broker of brokersIn(this.#path))
-      for (const name of await fs.promises.readdir(broker))
-        usage += (await fs.promises.stat(join(broker, name)).catch(() => ({ size: 0 }))).size
-    return { usage, quota: usage + availableBytes(await fs.promises.statfs(this.#path)), persisted: true }
+      for (const name of fs.readdirSync(broker)) usage += sizeOf(join(broker, name))
+    return { usage, quota: usage + availableBytes(fs.statfsSync(this.#path)), persisted: true }
   }
 
   /** Deletes the cluster's files, once it is closed. The folder stays, and so do other files in it. */
@@ -484,3 +483,15 @@ function inUse(path, holder) {
  */
 const unusable = (path, cause) =>
   new TabmqStartError(`The data folder ${path} can't be used: ${cause.message}`, { cause })
+
+/**
+ * In bytes, and 0 for a file that a broker is deleting.
+ * @param {string} path
+ */
+function sizeOf(path) {
+  try {
+    return fs.statSync(path).size
+  } catch {
+    return 0
+  }
+}
