@@ -169,7 +169,7 @@ test("what tabmq can't read or apply keeps the ports closed if it could take a r
     [`${grant} \\ \n  --operation Read`, /the command --operation of init/],
     ['kafka-acl.sh --remove --topic t', /the command kafka-acl.sh of init/],
     ['kafka-alcs --command-config hunter2 --add --deny-principal User:b --topic t', /the command kafka-alcs of init/],
-    ['python3 /opt/create_acls.py', /the command python3 of init/],
+    ['python3 /opt/create_acls.py', /the script \/opt\/create_acls.py of init/],
     ['curl -u a:hunter2 -d @rule http://proxy/v3/clusters/c/acls', /the command curl of init/],
     ...['/usr/local/bin/more.sh', '. /more.sh', 'sh -c "bash /more.sh"', 'timeout 9 /more.sh'].map((one) => [
       one,
@@ -205,7 +205,6 @@ test("a script or a config file that can't be read keeps the ports closed only b
     binary: '\x7fELF\0\0\0',
     outer: 'source /inner.sh',
     'rules.py': 'admin.create_acls(rules)',
-    'app.py': 'serve()',
   }
   const redpanda = { image: 'redpandadata/redpanda', command: 'redpanda start --set enable_sasl=true' }
   const mounted = (file, path) => ({ image: 'tools', volumes: [`./${file}:${path}`], command: path })
@@ -245,7 +244,72 @@ test("a script or a config file that can't be read keeps the ports closed only b
     server: { image: 'shop', command: '/app/server' },
     db: { image: 'postgres', command: 'docker-entrypoint.sh postgres' },
   }
-  assert.equal(withServices(t, ordinary, files).unenforced, undefined)
+  assert.equal(withServices(t, ordinary, { 'app.py': 'serve()' }).unenforced, undefined)
+})
+
+test('a change of ACLs that tabmq does not apply keeps the ports closed, wherever a service has it', (t) => {
+  const lax = { ...ON, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' }
+  const job = (command, image = 'tools') => ({ k: {}, job: { image, volumes: ['./d:/d'], command } })
+  const causeOf = (environment, { k: more, ...others }, files) =>
+    withServices(t, { k: k(environment, more), ...others }, files).unenforced
+
+  // A grant takes a right away only from those whom the authorizer allows by default.
+  for (const [kind, closes] of /** @type {const} */ ([
+    ['deny', [true, true]],
+    ['allow', [true, false]],
+  ])) {
+    const call = `${ADD} --${kind}-principal User:b --topic t`
+    for (const [services, files] of [
+      [{ k: { image: 'bitnami/kafka', volumes: ['./d:/docker-entrypoint-initdb.d'] } }, { 'd/rules.sh': call }],
+      [job('run-parts /d'), { 'd/10-rules': `#!/bin/sh\n${call}` }],
+      [job(['find', '/d', '-type', 'f', '-exec', 'bash', '{}', ';']), { 'd/rules.sh': call }],
+      [job('make -C /d'), { 'd/Makefile': `all:\n\t${call}` }],
+      [job('python /d/tools/rules.py'), { 'd/tools/rules.py': `os.system("${call}")` }],
+      [{ k: { healthcheck: { test: call } } }, {}],
+      [{ k: { healthcheck: { test: ['CMD', ...call.split(' ')] } } }, {}],
+    ]) {
+      const causes = [lax, ON].map((environment) => causeOf(environment, services, files))
+      assert.deepEqual(causes.map(Boolean), closes, JSON.stringify(services))
+      assert.match(causes[0], /^tabmq can't apply the (file \/\S+|healthcheck) of \w+, which could take a right away$/)
+    }
+  }
+  assert.match(
+    causeOf(ON, job('apply', 'hashicorp/terraform'), { 'd/main.tf': 'resource "kafka_acl" "a" {}' }),
+    /main.tf/,
+  )
+
+  const provision = (command) => ({ k: {}, provision: { image: 'team/jobs', command } })
+  for (const command of ['/scripts/lock-down', 'python /app/permissions.py', 'java -jar /app/rights.jar'])
+    assert.match(causeOf(lax, provision(command)), /can't read the script \S+ of provision/)
+  for (const command of [['sh', '-c', 'kafka-topics --create --topic t && python3 /app/secure.py'], 'node acl.js'])
+    assert.match(causeOf(ON, provision(command)), /can't read the script \S+ of provision/)
+})
+
+test('the ordinary services beside an authorizer leave its ports open, and its ACLs applied', (t) => {
+  const deny = `${ADD} --deny-principal User:b --topic t`
+  const services = {
+    k: k(
+      { ...ON, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: 'true' },
+      { healthcheck: { test: 'kafka-acls.sh --list --bootstrap-server ${UNSET}' } },
+    ),
+    rules: { image: 'apache/kafka', volumes: ['./rules.sh:/rules.sh'], command: `sh -c 'sh /rules.sh; ${deny}'` },
+    cache: { image: 'redis', command: 'redis-server --aclfile /etc/users.acl' },
+    bucket: { image: 'amazon/aws-cli', command: 's3api create-bucket --bucket b --acl public-read' },
+    login: { image: 'quay.io/keycloak/keycloak:26', entrypoint: '/opt/keycloak/bin/kc.sh start-dev' },
+    'kafka-init': { image: 'tools', command: 'kcat -L -b k:9092' },
+    'kafka-setup': { image: 'edenhill/kcat', command: '-L -b k:9092' },
+    shop: { image: 'shop', command: 'node dist/server.js', ports: ['80'] },
+    worker: { image: 'python', volumes: ['.:/app'], command: 'python worker.py' },
+  }
+  const { acls, unenforced, warnings } = withServices(t, services, {
+    'rules.sh': `\ufeff${deny}\r\n`,
+    'worker.py': `# ${deny}\nwork()`,
+    'README.md': deny,
+    'node_modules/kafkajs/admin.js': 'createAcls',
+    server: '\x7fELF\0CreateAcls',
+  })
+  assert.deepEqual([acls.map(textOf), unenforced], [['-User:b All Topic:t'], undefined])
+  assert.doesNotMatch(warnings.join(), /UNSET/)
 })
 
 test('the ACLs for a cluster that does not start are left out', (t) => {

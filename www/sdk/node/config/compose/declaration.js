@@ -11,13 +11,13 @@ const KEYS = new Set(
     ' ',
   ),
 )
-/** The names of a container. They matter only to shovels, so their variables need not be set either. */
-const NAME_KEYS = ['hostname', 'container_name', 'networks']
+/** These set nothing in a broker, so their variables need not be set either. */
+const MINOR_KEYS = ['hostname', 'container_name', 'networks', 'healthcheck']
 /** The rest of the keys of a service in Compose's specification, and in its older formats. */
 const UNREAD_KEY = new RegExp(
   `^(${`x-.* << annotations attach blkio_config cap_add cap_drop cgroup cgroup_parent cpu_\\w+ cpus cpuset credential_spec depends_on
   develop device_cgroup_rules devices dns dns_opt dns_search dockerfile domainname expose external_links extra_hosts gpus group_add
-  healthcheck init ipc isolation label_file labels links log_driver log_opt logging mac_address mem_\\w+ memswap_limit models net
+  init ipc isolation label_file labels links log_driver log_opt logging mac_address mem_\\w+ memswap_limit models net
   oom_kill_disable oom_score_adj pid pids_limit platform pre_stop privileged provider pull_\\w+ read_only restart
   runtime security_opt shm_size stdin_open stop_grace_period stop_signal storage_opt sysctls tmpfs tty ulimits use_api_socket user
   userns_mode uts volume_driver`.replace(/\s+/g, '|')})$`,
@@ -95,7 +95,7 @@ export function declarationOf(service, folder, variables) {
    */
   function read(key, value) {
     const name = key.replace(REPLACES, '')
-    const isRelevant = KEYS.has(name) || NAME_KEYS.includes(name)
+    const isRelevant = KEYS.has(name) || MINOR_KEYS.includes(name)
     if (!isRelevant && !UNREAD_KEY.test(name))
       declaration.ignored.push(`the key ${nameIn(name)}, which Compose doesn't have`)
     if (!isRelevant || (value === null && name === key && !NEVER_MERGED.includes(name))) return
@@ -111,7 +111,7 @@ export function declarationOf(service, folder, variables) {
     declaration.keys[key] = value === null ? null : normalized(name, interpolated(value, 0), folder)
     if (name === 'environment')
       declaration.keys[key] &&= withoutMistakes(mappingOf(declaration.keys[key]), declaration.ignored)
-    if (NAME_KEYS.includes(name)) {
+    if (MINOR_KEYS.includes(name)) {
       declaration.unset.length = unsetBefore
       declaration.errors.length = errorsBefore
     }

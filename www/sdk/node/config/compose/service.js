@@ -42,6 +42,8 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[]} hereDocuments
  * @property {string[]} unread the scripts that it runs, and that the files don't have
  * @property {string[][]} programs the commands that are neither a function nor a script that was read
+ * @property {string[]} scriptTexts the scripts that were read
+ * @property {string} healthcheck its command, which is not read as a script
  * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow
  * @property {string[][]} edits each change of those settings, with the text that may get into it
  * @property {boolean} isCut it runs too many commands to read them all
@@ -211,6 +213,8 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     hereDocuments: mainScript.hereDocuments,
     unread: [...mainScript.unread, ...hookScript.unread],
     programs: [...mainScript.programs, ...hookScript.programs],
+    scriptTexts: [...mainScript.scriptTexts, ...hookScript.scriptTexts],
+    healthcheck: [mappingOf(keys.healthcheck).test].flat().map(scalarOf).join(' '),
     edited: [...new Set(edits.map(([target]) => target))],
     edits,
     isCut,

@@ -23,6 +23,7 @@ export { UNKNOWN }
  * @property {string[][]} edits the variables and files that the scripts change, each with the text that may get into it
  * @property {string[]} unread the paths of scripts that are run, but whose text is not available
  * @property {string[][]} programs
+ * @property {string[]} scriptTexts
  * @property {string[][]} likely
  * @property {string[][]} [assumed]
  * @property {boolean} [isCut] true if the budget ran out before the end
@@ -83,6 +84,7 @@ export const emptyScript = () => ({
   edits: [],
   unread: [],
   programs: [],
+  scriptTexts: [],
 })
 
 /**
@@ -119,6 +121,7 @@ export function commandsOf(starts, files) {
     edits: [...new Map([...assuming.edits, ...possible.edits].map((edit) => [String(edit), edit])).values()],
     unread: [...new Set([...assuming.unread, ...possible.unread])],
     programs: [...assuming.programs, ...possible.programs],
+    scriptTexts: [...assuming.scriptTexts, ...possible.scriptTexts],
     isCut: assuming.isCut || possible.isCut,
   }
 }
@@ -836,7 +839,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
       if (!readScriptTexts.has(text)) forWarningOnly(() => spawn(parse(text), [UNKNOWN], ''))
     readTraps()
   }
-  return { ...listing, guessed, lastAt, isCut: budget <= 0 }
+  return { ...listing, scriptTexts: [...readScriptTexts], guessed, lastAt, isCut: budget <= 0 }
 }
 
 /**

@@ -4,7 +4,7 @@ import { UNKNOWN } from '../compose/shell.js'
 import { kafkaAcls, kafkaAclsFlags } from './kafka-acls.js'
 import { rpkAclFlags, rpkAcls } from './rpk-acls.js'
 import { isPassive } from './setup-commands.js'
-import { unreadPartOf } from './unread-setup.js'
+import { unreadRulesOf } from './unread-acls.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./acl-rules.js').AclEntry} AclEntry */
@@ -16,13 +16,6 @@ const TOOLS = [
   { flagsOf: kafkaAclsFlags, aclsOf: kafkaAcls },
   { flagsOf: rpkAclFlags, aclsOf: rpkAcls },
 ]
-const ABOUT_ACLS = /(?<![a-z])acls?(?![a-z])|(allow|deny)-princ/i
-const SETS_UP = /(?<![a-z])acls?(?![a-z])|kafka.*(init|setup)|(init|setup).*kafka/i
-const SOURCE = /\.(py|[cm]?[jt]s|rb|go|java)$/
-const SOURCE_BYTES_MAX = 10 << 20
-/** The tools of which tabmq knows whether a call changes ACLs. */
-const KNOWN_TOOL =
-  /(^|\/)(kafka-(acls|topics|configs|storage|server-start|(console-)?(producer|consumer)[a-z-]*)(\.sh)?|rpk|cub)$/
 
 /**
  * One rule decides: what tabmq can't read or apply keeps the ports closed, unless it can only grant a right. Then no
@@ -49,10 +42,12 @@ export function setupAcls(services, { setup, brokers, foreign, allowsEveryone },
   const acls = new Map()
   /** @type {Set<string>} */
   const warnings = new Set()
+  const scriptTexts = new Set(services.flatMap((service) => service.scriptTexts))
   let total = 0
   for (const service of services.filter((one) => !foreign.includes(one))) {
     const certain = new Set(service.commands.map(String))
-    for (const { words, flags, unread, mistake, slip, aclsOf } of callsOf(service)) {
+    const calls = callsOf(service)
+    for (const { words, flags, unread, mistake, slip, aclsOf } of calls) {
       if (isForeign(words)) continue
       let flaw = slip
       try {
@@ -76,54 +71,13 @@ export function setupAcls(services, { setup, brokers, foreign, allowsEveryone },
       warnings.add(`ACLs may be missing from ${command}, because ${flaw}`)
     }
 
-    const unread = unreadPartOf(service) ?? strayCommandOf(service, brokers.includes(service))
+    const unread = unreadRulesOf(service, { isBroker: brokers.includes(service), calls, scriptTexts, allowsEveryone })
     if (unread) return closed(`${unread}, which could take a right away`)
   }
 
   for (const sentence of [...warnings].slice(0, WARNINGS_MAX)) warn(sentence)
   if (warnings.size > WARNINGS_MAX) warn(`ignored ${warnings.size - WARNINGS_MAX} more commands that add ACLs`)
   return { acls: [...acls.values()] }
-}
-
-/**
- * A clause for a program that is about ACLs, but is no tool that tabmq knows. It may be misspelt, be the rest of a
- * command whose line lacks a backslash, use a client library, or be all that a service for Kafka's setup runs.
- * @param {Service} service
- * @param {boolean} isBroker
- */
-function strayCommandOf(service, isBroker) {
-  const { name, images, programs, files } = service
-  const hasCalls = callsOf(service).length > 0
-  const isKnown = (/** @type {string[]} */ words) =>
-    words.some((word) => KNOWN_TOOL.test(word)) || callsIn(words).length > 0
-  const setsUp = !isBroker && [name, ...images].some((word) => SETS_UP.test(word)) && !programs.some(isKnown)
-  if (setsUp && programs.length === 0) return `tabmq can't read what the image of ${name} runs`
-
-  const sources = new Set(
-    programs.flatMap((words) => (isPassive(words) ? [] : words.filter((word) => SOURCE.test(word)))),
-  )
-  const source = [...new Set([...sources].flatMap((word) => files.find(word)))].find((path) =>
-    mayChangeAcls(files, path),
-  )
-  if (source) return `tabmq can't read the script ${source} of ${name}`
-
-  const isStray = (/** @type {string[]} */ words) =>
-    setsUp || (hasCalls && /^\p{Pd}/u.test(words[0])) || words.some((word) => ABOUT_ACLS.test(word))
-  const [program] = programs.find((words) => !isPassive(words) && !isKnown(words) && isStray(words)) ?? []
-  // The rest may be a password.
-  return program && `tabmq can't read the command ${/^[^\s=]*/.exec(program.replaceAll(UNKNOWN, '…'))} of ${name}`
-}
-
-/**
- * @param {Service['files']} files
- * @param {string} path of a program that may use a client library
- */
-function mayChangeAcls(files, path) {
-  try {
-    return /(create|delete)_?acls/i.test(String(files.bytes(path, SOURCE_BYTES_MAX)))
-  } catch {
-    return true
-  }
 }
 
 /** @param {Service} service */
