@@ -59,7 +59,7 @@ export class Deletion {
     return this.pending
   }
 
-  /** For another tab. If this one was frozen and has lost the lock meanwhile, the data may be newer than the request. */
+  /** For another tab. If this one was frozen and has lost the lock, the data may be newer than the request. */
   async runIfOwner() {
     if ((await this.#presence.owners())?.includes(this.#presence.id)) await this.run()
     else this.#tab.close('destroyed')
