@@ -125,6 +125,7 @@ test('an ordinary body stays an acceptance', (t) => {
     ...bodies.map((body) => ['accepted', body]),
     ['accepted', '{"id":1}\n{"id":2}\n', 'application/x-ndjson'],
     ['accepted', '<?xml version="1.0"?><saved/>', 'application/xml'],
+    ['accepted', '<?xml version="1.0"?><message><html>Hi</html></message>', 'application/xml'],
     ['accepted', 'Created', 'text/html', 201],
     ['accepted', '', 'text/html', 204],
     ['accepted', { rows: 'x'.repeat(2 << 20) }],

@@ -119,6 +119,18 @@ for (const [name, failed] of [
     )
   })
 
+test('a failed record is sent if the program retries it after the deletion of its topic', async (t) => {
+  const { admin, server, start, write } = await setUp(t)
+  server.answer = () => 422
+  const outbox = await start()
+  await write('refused')
+  await until('it has failed', () => outbox.getSnapshot().failed)
+  await admin.deleteTopics({ topics: [topic] })
+  server.answer = () => 200
+  await outbox.retry((await outbox.failed())[0].id)
+  await until('it has arrived', () => server.accepted.includes('refused'))
+})
+
 test('a count that a reset overtakes ends, so that flush does not blame the server', async (t) => {
   const { cluster, server, start, write } = await setUp(t)
   server.answer = () => 401

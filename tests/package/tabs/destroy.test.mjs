@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium } from '../../support/browser.mjs'
 import { startRelease } from '../../support/releases.mjs'
-import { LIMIT, adding, album, closes, freeze, hasAll } from '../../support/updates.mjs'
+import { LIMIT, adding, album, closes, freeze, hasAll, queued } from '../../support/updates.mjs'
 
 async function tabsOf(t) {
   const site = await startRelease(t)
@@ -26,6 +26,30 @@ test('a tab whose cluster was destroyed does not destroy the next one of its nam
   await hasAll(tab, [3])
 })
 
+test('a tab that waits for a cluster gets a new one when the owner destroys it', LIMIT, async (t) => {
+  const openTab = await tabsOf(t)
+  const owner = await adding(await openTab(), 1, { tabs: 'exclusive' })
+  const waiting = adding(await openTab(), 2, { tabs: 'exclusive', wait: true })
+  await queued(owner, 1)
+  await album(owner, 'destroy')
+  await hasAll(await waiting, [2])
+})
+
+test("a joined tab's destroy rejects if the owner can't delete the data", LIMIT, async (t) => {
+  const openTab = await tabsOf(t)
+  await adding(await openTab(), 1)
+  const joined = await adding(await openTab(), 2)
+  const blocker = await openTab()
+  await blocker.evaluate(async () => {
+    const request = indexedDB.open('tabmq/album')
+    globalThis.database = await new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
+  })
+  await assert.rejects(album(joined, 'destroy'), /can't be deleted/)
+  await blocker.close()
+  await album(joined, 'destroy')
+  assert.deepEqual(await joined.evaluate(() => indexedDB.databases()), [])
+})
+
 test('a destroy beside a frozen owner closes all tabs, and can be finished when that wakes up', LIMIT, async (t) => {
   const openTab = await tabsOf(t)
   const owner = await adding(await openTab(), 1)
@@ -34,7 +58,10 @@ test('a destroy beside a frozen owner closes all tabs, and can be finished when 
   const resume = await freeze(owner)
 
   // Whether the browser lets it succeed depends on what the owner was doing.
-  await album(others[0], 'destroy').catch((error) => assert.match(error.message, /can't be deleted/))
+  await album(others[0], 'destroy').then(
+    async () => assert.deepEqual(await others[0].evaluate(() => indexedDB.databases()), []),
+    (error) => assert.match(error.message, /can't be deleted/),
+  )
   for (const page of others) {
     await closes(page)
     await assert.rejects(album(page, 'add', 9), /closed/)

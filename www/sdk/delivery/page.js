@@ -5,7 +5,7 @@
 export const BEGINNING = 1024
 export const HTML_TYPE = /^\s*(text\/html|application\/xhtml\+xml)/i
 /** This is a page whatever its type: a document, also after a comment or a declaration, or an error that PHP prints. */
-const DOCUMENT = /^\s*(<br\b|(<[!?][^]*)?<(!doctype\s+)?html\b)/i
+const DOCUMENT = /^\s*(<br\b|(<(\?[^>]*|!--((?!-->)[^])*--)>\s*)*<(!doctype\s+)?html\b)/i
 /** Express, Flask and PHP call a plain "OK" text/html, so the body decides. A page in UTF-16 has zero bytes. */
 const MARKUP = /<[a-z!?/\0]/i
 /** The strings of JSON may contain tags, but those of a whole page count anywhere. */

@@ -170,7 +170,7 @@ export class Partitions {
 
     let undelivered = await earlier
     // The dead letters outlive their topic, but must not be sent after its deletion unless the program asks again.
-    if (undelivered && undelivered.topicId !== topicId && undelivered.letters.length > 0)
+    if (undelivered?.hasConfirmedLetters && undelivered.topicId !== topicId)
       await this.#retryUntilStopped(() => this.#parts.failures.refuseRetries())
     const progress = await this.#validProgress(partition, committed, topicId)
     if (this.#parts.signal.aborted) return undelivered ?? null
@@ -232,7 +232,7 @@ export class Partitions {
    */
   async confirm(undelivered) {
     const { admin, topic, log, signal } = this.#parts
-    const { partition } = undelivered
+    const { partition, letters } = undelivered
     try {
       const asked = Promise.all([
         admin.listOffsets({ topic, partitions: [partition], at: 'logStart' }),
@@ -240,6 +240,7 @@ export class Partitions {
       ])
       const [[{ offset }]] = await within(CONFIRM_MS, asked, () => new KafkaJSTimeout('No answer'))
       if (undelivered.firstQueued < Number(offset)) this.#reopen(undelivered)
+      if (!undelivered.left.aborted) undelivered.confirmLetters(letters)
     } catch (error) {
       log.info(`The records are read again: ${error.message}`, { partition, error })
       this.#reopen(undelivered, sleep(PAUSE_MS, signal))

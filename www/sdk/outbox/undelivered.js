@@ -100,6 +100,9 @@ export class Undelivered {
    */
   #resends = new Map()
 
+  /** @type {Letter[]} */
+  #confirmedLetters = []
+
   #left = new AbortController()
   /** Holds back all keys that have failed: see mixer.js. */
   retryPause = new Pause()
@@ -302,6 +305,15 @@ export class Undelivered {
   /** The dead letters in the queues. */
   get letters() {
     return [...this.#resends.values()].map(({ letter }) => letter)
+  }
+
+  /** @param {Letter[]} letters these were queued while the topic still existed */
+  confirmLetters(letters) {
+    this.#confirmedLetters = letters
+  }
+
+  get hasConfirmedLetters() {
+    return this.letters.some((letter) => this.#confirmedLetters.includes(letter))
   }
 
   /** The number of those that were sent again without success. */

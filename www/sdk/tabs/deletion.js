@@ -3,7 +3,7 @@
 // Neither a request to a frozen owner nor one to IndexedDB can be taken back. So a deletion that fails still closes the
 // cluster in all tabs, or they would acknowledge writes that it may yet delete.
 import { sleep } from '../platform/index.js'
-import { READY_WAIT_MS, deleteData, notDeleted, storedIdOf } from '../cluster/index.js'
+import { READY_WAIT_MS, deleteData, isDeleted, notDeleted, storedIdOf } from '../cluster/index.js'
 
 /** The pause between two attempts of `destroy` while the owner changes, in ms. */
 const DESTROY_RETRY_MS = 20
@@ -53,7 +53,7 @@ export class Deletion {
     this.pending ??= (this.#tab.closed.aborted ? this.#destroyClosed() : this.#destroyOpen()).finally(() => {
       this.pending = null
       if (this.#tab.closed.aborted) return
-      this.#presence.say({ type: 'destroying' })
+      this.#presence.say({ type: 'notDestroyed', clusterId: this.#tab.state().clusterId })
       this.#tab.close('destroyed')
     })
     return this.pending
@@ -88,16 +88,30 @@ export class Deletion {
       }
       await sleep(DESTROY_RETRY_MS, closed)
     }
-    if (state().reason !== 'destroyed') await this.#destroyClosed()
+    // An owner ends the link in the same way if its deletion has failed.
+    const { reason, clusterId = '' } = state()
+    if (reason !== 'destroyed' || !(await isDeleted(this.#name, clusterId))) await this.#destroyClosed()
   }
 
   async #destroyClosed() {
-    const { released, clusterId } = this.#tab.state()
-    await released
-    // This tab's cluster is gone already if a later one has its name, as after the next login.
-    if (clusterId && ((await storedIdOf(this.#name)) ?? clusterId) !== clusterId) return
+    await this.#tab.state().released
+    if (await this.#isReplaced()) return
     const hold = await this.#lock.claimSoon('this tab has closed it')
-    await this.#delete(hold)
+    try {
+      // The tab that had the lock may have created one.
+      if (!(await this.#isReplaced())) await this.#delete(hold)
+    } finally {
+      hold.release()
+    }
+  }
+
+  /** True if this tab's cluster is gone already, and a later one has its name, as after the next login. */
+  async #isReplaced() {
+    const { clusterId } = this.#tab.state()
+    if (!clusterId) return false
+    const stored = await storedIdOf(this.#name)
+    if (stored === undefined) throw notDeleted(`'${this.#name}'`)
+    return stored !== null && stored !== clusterId
   }
 
   /** @param {Hold} hold */

@@ -842,15 +842,16 @@ export class Ownership {
         else this.#search?.ask()
         break
       case 'destroying':
-        // A joined tab that has asked for it waits until the owner is done.
-        if (this.#opening || (this.#deletion.pending && this.#joined)) break
-        // The tab that has asked reports a failure.
+        if (this.#opening || this.#role !== 'waiting' || this.#ownedCluster) break
+        this.#lastOwnerEndReason = 'destroyed'
+        this.#close()
+        break
+      case 'notDestroyed':
+        if (message.clusterId !== this.#clusterId || this.#opening || this.#role === 'closed') break
+        // The other tab has reported a failure already.
         if (this.#ownedCluster) this.#deletion.runIfOwner().catch(() => {})
         else if (this.#joined) this.#joined.end('destroyed')
-        else {
-          this.#lastOwnerEndReason = 'destroyed'
-          this.#close()
-        }
+        else this.#close('destroyed')
         break
       case 'handOver':
         this.#handOver(message.tab)

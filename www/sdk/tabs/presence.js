@@ -19,7 +19,8 @@
 //   { type: 'owner', tab, epoch }        a tab has become the owner
 //   { type: 'handOver', to, tab }        asks the owner to stop; `to` is a list: one page may have it open twice
 //   { type: 'handedOver', to, tab }      the owner has stopped: take its lock
-//   { type: 'destroying', tab }          the data is being deleted, or is to be: all tabs close, and an owner deletes
+//   { type: 'destroying', tab }          the data is being deleted: tabs that are between two owners close
+//   { type: 'notDestroyed', tab, clusterId }   a deletion has failed: that cluster's tabs close, and its owner deletes
 import { PACKAGE_VERSION, busyLockOf, isNewer } from '../base/index.js'
 
 /**
