@@ -225,7 +225,7 @@ test(
     const logIn = (user) => context.addCookies([{ name: 'user', value: user, url: shop.url }])
     const openTabs = () =>
       Promise.all([shop, album, ingest].map(({ url }) => openApp(context, `${url}/example.html`, 0)))
-    const addWork = ([shopPage, albumPage, ingestPage], value) =>
+    const addWork = (/** @type {Page[]} */ [shopPage, albumPage, ingestPage], value) =>
       Promise.all([
         write(shopPage, [{ key: 'ann', value }]),
         write(ingestPage, [{ key: 'ann', value }]),
@@ -236,7 +236,7 @@ test(
     }
     const areRefused = () => until('both servers have refused', () => album.refused > 0 && ingest.refused > 0)
     /** Resolves when the servers have all that is left. */
-    async function deliver([, albumPage, ingestPage]) {
+    async function deliver(/** @type {Page[]} */ [, albumPage, ingestPage]) {
       await ingestPage.evaluate(() => globalThis.app.outbox.flush())
       await until('no job is left', () =>
         albumPage.evaluate(async () => {

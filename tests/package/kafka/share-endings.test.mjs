@@ -132,7 +132,7 @@ test('a loop hears of them too, with the topic of their dead letters', async (t)
 test('a record is reported before its last delivery, which a stop does not use up', { timeout: 60_000 }, async (t) => {
   const { worker, steps, givenUp, offset } = await start(t, ['long'], { 'share.delivery.count.limit': '2' })
   worker.on(worker.events.LAST_DELIVERY, ({ payload }) => void steps.push(`last of ${payload.offset}`))
-  for (const type of [undefined, 'accept'])
+  for (const type of /** @type {const} */ ([undefined, 'accept']))
     for await (const { message, deliveryCount } of worker) {
       steps.push(`delivery ${deliveryCount}`)
       if (deliveryCount === 1 || type) await worker.acknowledge(message, type ?? 'release')
@@ -150,7 +150,7 @@ test("a worker's stop during the last delivery reports no loss", async (t) => {
   const steps = []
   member.on(member.events.RECORD_FAILED, ({ payload }) => void steps.push(payload.reason))
   await member.subscribe({ topic: 'tasks', fromBeginning: true })
-  for (const type of [undefined, 'accept'])
+  for (const type of /** @type {const} */ ([undefined, 'accept']))
     for await (const { message, deliveryCount } of member) {
       steps.push(deliveryCount)
       if (deliveryCount === 1 || type) await member.acknowledge(message, type ?? 'release')

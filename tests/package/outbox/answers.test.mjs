@@ -20,7 +20,9 @@ test('a record leaves the topic only when the server has accepted or refused it'
     ['waits', 200, {}, null],
     ['waits', 200, {}, '{"errors":[{"message":"Not authenticated"}]}'],
     ['waits', 200, { 'content-type': 'application/json' }, '{"ok":false,"error":"token_expired"}'],
-    ...[201, 409, 413, 422].map((status) => ['waits', status, HTML, PAGE]),
+    ...[201, 409, 413, 422].map(
+      (status) => /** @type {[string, number, object, string]} */ (['waits', status, HTML, PAGE]),
+    ),
     ['waits', 200, HTML, PAGE],
     ['waits', 202, HTML, PAGE],
     ['waits', 200, HTML, 'Please log in <a href="/login">here</a>'],
