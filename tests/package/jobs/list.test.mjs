@@ -234,7 +234,10 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
       for (const target of ['worker', 'jobs'])
         for (const order of ['at once', 'later', 'after another caller']) {
           const jobs = await openJobs(cluster, other.name)
-          const [began, mayClose, closed, mayEnd] = Array.from({ length: 4 }, () => Promise.withResolvers())
+          const [began, mayClose, closed, mayEnd] = Array.from(
+            { length: 4 },
+            () => /** @type {PromiseWithResolvers<void>} */ (Promise.withResolvers()),
+          )
           const close = () => ({ worker, jobs })[target].close()
           const worker = jobs.work(async () => {
             began.resolve()

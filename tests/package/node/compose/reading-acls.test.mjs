@@ -268,7 +268,7 @@ test('a change of ACLs that tabmq does not apply keeps the ports closed, whereve
       [{ k: { healthcheck: { test: call } } }, {}],
       [{ k: { healthcheck: { test: ['CMD', ...call.split(' ')] } } }, {}],
     ]) {
-      const causes = [lax, ON].map((environment) => causeOf(environment, services, Object(files)))
+      const causes = [lax, ON].map((environment) => causeOf(environment, Object(services), files))
       assert.deepEqual(causes.map(Boolean), closes, JSON.stringify(services))
       assert.match(causes[0], /^tabmq can't apply the (file \/\S+|healthcheck) of \w+, which could take a right away$/)
     }
