@@ -166,14 +166,12 @@ export class Failures {
    */
   async refuseOutdated(letters) {
     await this.refresh()
-    const outdated = letters.filter((letter) => letter.row !== 'current' && this.isRetrying(letter))
-    await Promise.all(outdated.map((letter) => this.decisions.decide(letter, 'refuse')))
+    await this.refuse(letters.filter((letter) => letter.row !== 'current' && this.isRetrying(letter)))
   }
 
-  /** Makes all letters that are to be sent again fail. */
-  async refuseRetries() {
-    await Promise.all(this.retrying.map((letter) => this.decisions.decide(letter, 'refuse')))
-    await this.#sort()
+  /** @param {Letter[]} letters that are to be sent again, and fail instead */
+  refuse(letters) {
+    return Promise.all(letters.map((letter) => this.decisions.decide(letter, 'refuse')))
   }
 
   /**

@@ -1,6 +1,5 @@
 // The partitions of an outbox that this tab sends: finds out where to resume, reads their records, and commits the
 // progress.
-import { KafkaJSTimeout } from '../base/index.js'
 import { sleep, within } from '../platform/index.js'
 import { topicIdOf } from '../kafka/index.js'
 import { MemoryBudget } from './memory.js'
@@ -170,8 +169,9 @@ export class Partitions {
 
     let undelivered = await earlier
     // The dead letters outlive their topic, but must not be sent after its deletion unless the program asks again.
-    if (undelivered?.hasConfirmedLetters && undelivered.topicId !== topicId)
-      await this.#retryUntilStopped(() => this.#parts.failures.refuseRetries())
+    const { failures } = this.#parts
+    if (undelivered?.topicId !== topicId && undelivered?.confirmed.some((letter) => failures.isRetrying(letter)))
+      await this.#retryUntilStopped(() => failures.refuse(failures.retrying))
     const progress = await this.#validProgress(partition, committed, topicId)
     if (this.#parts.signal.aborted) return undelivered ?? null
 
@@ -238,11 +238,11 @@ export class Partitions {
         admin.listOffsets({ topic, partitions: [partition], at: 'logStart' }),
         this.#isCurrent(undelivered),
       ])
-      const [[{ offset }]] = await within(CONFIRM_MS, asked, () => new KafkaJSTimeout('No answer'))
+      const [[{ offset }]] = await within(CONFIRM_MS, asked, Error)
       if (undelivered.firstQueued < Number(offset)) this.#reopen(undelivered)
-      if (!undelivered.left.aborted) undelivered.confirmLetters(letters)
+      if (!undelivered.left.aborted) undelivered.confirmed = letters
     } catch (error) {
-      log.info(`The records are read again: ${error.message}`, { partition, error })
+      log.info('The records are read again', { partition, error })
       this.#reopen(undelivered, sleep(PAUSE_MS, signal))
     }
     return !undelivered.left.aborted

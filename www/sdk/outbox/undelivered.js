@@ -100,8 +100,11 @@ export class Undelivered {
    */
   #resends = new Map()
 
-  /** @type {Letter[]} */
-  #confirmedLetters = []
+  /**
+   * The letters that were in the queues when the brokers last confirmed the topic.
+   * @type {Letter[]}
+   */
+  confirmed = []
 
   #left = new AbortController()
   /** Holds back all keys that have failed: see mixer.js. */
@@ -305,15 +308,6 @@ export class Undelivered {
   /** The dead letters in the queues. */
   get letters() {
     return [...this.#resends.values()].map(({ letter }) => letter)
-  }
-
-  /** @param {Letter[]} letters these were queued while the topic still existed */
-  confirmLetters(letters) {
-    this.#confirmedLetters = letters
-  }
-
-  get hasConfirmedLetters() {
-    return this.letters.some((letter) => this.#confirmedLetters.includes(letter))
   }
 
   /** The number of those that were sent again without success. */

@@ -572,7 +572,8 @@ export const MORE = {
     await source.client.send('', 'work', numbers(0, 3))
     const moved = await createVhost()
     const unblock = await target.block()
-    await assert.rejects(move(), /blocks publishers \(low on/).finally(unblock)
+    // tabmq's stand-in for a full disk is a storage error.
+    await assert.rejects(move(), /blocks publishers \((low on|storage failure)/).finally(unblock)
     await move()
     assert.deepEqual(bodies(await moved.take('work')), numbers(0, 3))
   },

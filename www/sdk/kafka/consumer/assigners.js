@@ -110,7 +110,7 @@ export class Assigners {
  * @param {PartitionMetadata[]} partitions
  */
 function withAtLeast(count, partitions) {
-  const absent = { partitionErrorCode: LEADER_NOT_AVAILABLE, leader: -1, replicas: [], isr: [], offlineReplicas: [] }
+  const absent = { partitionErrorCode: LEADER_NOT_AVAILABLE, leader: -1, replicas: [], isr: [] }
   const all = [...partitions]
   while (all.length < count) all.push({ ...absent, partitionId: all.length })
   return all
