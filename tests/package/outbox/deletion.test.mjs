@@ -79,6 +79,24 @@ for (const [name, deleteAll] of Object.entries(DELETIONS)) {
   })
 }
 
+test('nothing is sent of a topic that is replaced while the outbox asks whether it still has its records', async (t) => {
+  const { cluster, admin, server, start, write } = await setUp(t)
+  server.answer = () => 401
+  const outbox = await start()
+  await write('deleted')
+  await until('it has failed', () => outbox.getSnapshot().failing)
+
+  const fault = cluster.injectFault({ api: 'ListOffsets', topic, delayMs: 2000, count: 'always' })
+  outbox.tryNow()
+  await fault.fired()
+  await admin.deleteTopics({ topics: [topic] })
+  await write('next')
+  server.answer = () => 200
+  fault.clear()
+  await until('a record has arrived', () => server.accepted.length > 0)
+  assert.deepEqual(server.accepted, ['next'])
+})
+
 test('the records after the deleted ones are sent, and one flush tells of the loss', async (t) => {
   const { admin, server, start, write } = await setUp(t)
   server.answer = () => 401

@@ -30,6 +30,7 @@ const EARLIEST = '-2'
  * @property {import('./cleaner.js').Cleaner} cleaner
  * @property {import('./failures.js').Failures} failures
  * @property {import('./hold.js').Hold} hold
+ * @property {import('./counter.js').Parts['watch']} watch
  * @property {string} topic
  * @property {string} deadLetterTopic
  * @property {import('../kafka/common/logger.js').Logger} log
@@ -227,24 +228,27 @@ export class Partitions {
 
   /**
    * Resolves with true if the brokers still have a partition's records that are in memory. Otherwise, and if they don't
-   * tell, it is read anew. Their events can't replace the question, because they arrive after a deletion has resolved.
+   * tell, it is read anew. Events can't replace the question, because they may arrive after a deletion has resolved.
    * @param {Undelivered} undelivered
    */
   async confirm(undelivered) {
-    const { admin, topic, log, signal } = this.#parts
+    const { admin, topic, watch, log, signal } = this.#parts
     const { partition, letters } = undelivered
-    try {
-      const asked = Promise.all([
-        admin.listOffsets({ topic, partitions: [partition], at: 'logStart' }),
-        this.#isCurrent(undelivered),
-      ])
-      const [[{ offset }]] = await within(CONFIRM_MS, asked, Error)
+    // A reset holds requests back, so it can lie between the two answers. One that replaces the topic shows in the id,
+    // which therefore comes last. One that only empties it says so before the brokers answer again.
+    const unwatch = watch(
+      (event) => event.type === 'topicEmptied' && event.topic === topic && this.#reopen(undelivered),
+    )
+    const ask = async () => {
+      const [{ offset }] = await admin.listOffsets({ topic, partitions: [partition], at: 'logStart' })
       if (undelivered.firstQueued < Number(offset)) this.#reopen(undelivered)
-      if (!undelivered.left.aborted) undelivered.confirmed = letters
-    } catch (error) {
+      else if (await this.#isCurrent(undelivered)) undelivered.confirmed = letters
+    }
+    await within(CONFIRM_MS, ask(), Error).catch((error) => {
       log.info('The records are read again', { partition, error })
       this.#reopen(undelivered, sleep(PAUSE_MS, signal))
-    }
+    })
+    unwatch()
     return !undelivered.left.aborted
   }
 

@@ -96,7 +96,7 @@ export class Upstream {
     const log = (this.#log = kafka.logger().namespace('Upstream'))
     const admin = (this.#admin = kafka.admin())
     const reader = (this.#reader = new LogReader(kafka, admin))
-    const common = { admin, reader, topic, deadLetterTopic, closed, signal, log, hold: this.#hold }
+    const common = { admin, reader, topic, deadLetterTopic, closed, watch, signal, log, hold: this.#hold }
 
     this.#isStored = isStored
     this.#group = outboxGroupOf(topic)
@@ -114,7 +114,6 @@ export class Upstream {
     this.#counter = new Counter({
       ...common,
       failures: this.#failures,
-      watch,
       counted: () => this.#onCounted(),
       written: (waiting) => waiting > this.getSnapshot().waiting && this.#store.set({ waiting }),
       failed: (error) => this.#reportError('The records were not counted', error),
