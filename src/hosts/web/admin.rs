@@ -86,6 +86,7 @@ impl FromJs for AdminCall {
             "describeLogDirs" => AdminCall::DescribeLogDirs(field(args, "id")?),
             "deleteRecords" => AdminCall::DeleteRecords {
                 topic: field(args, "topic")?,
+                topic_id: field(args, "topicId")?,
                 partitions: field(args, "partitions")?,
             },
             "fetchOffsets" => AdminCall::FetchOffsets {

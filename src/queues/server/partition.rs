@@ -247,6 +247,7 @@ impl Partition {
         let topics = vec![DeleteRecordsTopic {
             name: wire_topic(self.topic.as_str()),
             partitions,
+            ..DeleteRecordsTopic::default()
         }];
         let body = DeleteRecordsRequest {
             topics,

@@ -370,7 +370,11 @@ fn no_timer_fires_until_all_replicas_have_deleted_a_record_that_was_just_acknowl
         offset: 1,
     }];
     let name = messages::TopicName(TOPIC.into());
-    let topics = vec![delete_records_request::DeleteRecordsTopic { name, partitions }];
+    let topics = vec![delete_records_request::DeleteRecordsTopic {
+        name,
+        partitions,
+        ..Default::default()
+    }];
     let request = DeleteRecordsRequest {
         topics,
         timeout_ms: 5000,

@@ -44,6 +44,7 @@ fn calls_about_a_missing_topic_fail_without_a_pause() {
         AdminCall::DescribeConfigs(vec![(TOPIC_RESOURCE, "nope".to_owned())]),
         AdminCall::DeleteRecords {
             topic: "nope".to_owned(),
+            topic_id: None,
             partitions: vec![(0, 0)],
         },
     ];

@@ -369,6 +369,7 @@ fn an_admin_call_works_or_names_the_release_that_it_needs() {
         (
             DeleteRecords {
                 topic: topic(),
+                topic_id: None,
                 partitions: vec![(0, 0)],
             },
             0,

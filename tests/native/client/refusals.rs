@@ -332,6 +332,7 @@ fn topic_calls(name: String) -> Vec<AdminCall> {
         },
         AdminCall::DeleteRecords {
             topic: topic(),
+            topic_id: None,
             partitions: vec![(0, 0)],
         },
         AdminCall::DescribeProducers {

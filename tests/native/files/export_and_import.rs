@@ -535,6 +535,7 @@ fn an_export_that_begins_above_offset_zero_is_renumbered_and_the_import_says_so(
     }
     let delete = AdminCall::DeleteRecords {
         topic: "orders".to_owned(),
+        topic_id: None,
         partitions: vec![(0, 6)],
     };
     rig.ask(|rig| &rig.admin, delete).unwrap();

@@ -97,6 +97,25 @@ test('nothing is sent of a topic that is replaced while the outbox asks whether 
   assert.deepEqual(server.accepted, ['next'])
 })
 
+test("the deletion of delivered records spares a new topic's, however late it arrives", async (t) => {
+  const { cluster, admin, server, start, write } = await setUp(t)
+  const outbox = await start()
+  const fault = cluster.injectFault({ api: 'DeleteRecords', topic, error: 'NOT_LEADER_OR_FOLLOWER', count: 'always' })
+  await write('delivered')
+  // By then its retries pause for longer than the topic is missing.
+  await fault.fired({ count: 5 })
+
+  server.answer = () => 401
+  await admin.deleteTopics({ topics: [topic] })
+  await write('next')
+  fault.clear()
+  // A stop waits for the deletion that is on its way.
+  await outbox.stop()
+  server.answer = () => 200
+  await (await start()).flush()
+  assert.deepEqual(server.accepted, ['delivered', 'next'])
+})
+
 test('the records after the deleted ones are sent, and one flush tells of the loss', async (t) => {
   const { admin, server, start, write } = await setUp(t)
   server.answer = () => 401

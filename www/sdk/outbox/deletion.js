@@ -1,6 +1,6 @@
 // Deletes records that the outbox is done with, but none that a table or another reader relies on.
 import { outboxGroupOf } from '../base/index.js'
-import { hasRows, localReaders, topicConfigs, topicIdOf } from '../kafka/index.js'
+import { hasRows, localReaders, topicConfigs } from '../kafka/index.js'
 import { fromAllCoordinators } from '../files/index.js'
 
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
@@ -22,9 +22,9 @@ export async function deleteRead(target, ends) {
 
   const partitions = read.filter(({ offset }) => offset > 0)
   if (partitions.length > 0) {
-    // Both checks come last. A table may open at any moment, and the request would also hit a new topic of this name.
-    if (hasRows(await topicConfigs(admin, topic)) || (await topicIdOf(admin, topic)) !== topicId) return false
-    await admin.deleteTopicRecords({ topic, partitions })
+    // The check comes last, because a table may open at any moment.
+    if (hasRows(await topicConfigs(admin, topic))) return false
+    await admin.deleteTopicRecords({ topic, partitions }, topicId)
   }
   return read.every(({ offset }, at) => offset === ends[at].offset)
 }

@@ -111,6 +111,8 @@ pub enum AdminCall {
     DeleteRecords {
         /// The topic.
         topic: String,
+        /// With an id, tabmq's brokers spare another topic of this name.
+        topic_id: Option<Uuid>,
         /// Each partition with its new log start offset; -1 for the high watermark.
         partitions: Vec<(i32, i64)>,
     },

@@ -607,7 +607,9 @@ fn broker_named(kind: i8, name: &str) -> Option<BrokerId> {
 fn target(call: &AdminCall) -> Target {
     match call {
         AdminCall::DescribeLogDirs(id) => Target::Broker(BrokerId(*id)),
-        AdminCall::DeleteRecords { topic, partitions } => Target::Leaders(
+        AdminCall::DeleteRecords {
+            topic, partitions, ..
+        } => Target::Leaders(
             topic.clone(),
             Some(partitions.iter().map(|(partition, _)| *partition).collect()),
         ),

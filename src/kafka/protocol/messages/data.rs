@@ -192,6 +192,8 @@ message! { delete_records_request::DeleteRecordsRequest, flexible 2+;
     DeleteRecordsTopic {
         name: TopicName;
         partitions: Vec<DeleteRecordsPartition>;
+        // Not in Kafka, which skips it: spares a later topic of this name.
+        [tag 10_000, 2+] topic_id: Uuid;
     }
     DeleteRecordsPartition {
         partition_index: i32;

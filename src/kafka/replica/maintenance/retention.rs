@@ -95,7 +95,12 @@ impl Deletions {
             for requested in topic.partitions {
                 let log = replicas
                     .directory
-                    .named(&topic.name, requested.partition_index);
+                    .named(&topic.name, requested.partition_index)
+                    .and_then(|log| {
+                        // The offsets are those of an earlier topic, so a retry can't help.
+                        let is_meant = topic.topic_id.is_nil() || topic.topic_id == log.topic_id.0;
+                        is_meant.then_some(log).ok_or(ErrorCode::OffsetOutOfRange)
+                    });
                 let deleted =
                     log.and_then(|log| advance_log_start(replicas, turn, log, requested.offset));
                 let result = DeleteRecordsPartitionResult::default()

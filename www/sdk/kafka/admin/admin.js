@@ -451,11 +451,15 @@ export class Admin {
     await this.setOffsets({ groupId, topic, partitions })
   }
 
-  /** @type {Api['deleteTopicRecords']} */
-  async deleteTopicRecords(given) {
+  /**
+   * @param {Parameters<Api['deleteTopicRecords']>[0]} given
+   * @param {string} [topicId] for the outbox: tabmq's brokers then spare a later topic of this name
+   */
+  async deleteTopicRecords(given, topicId) {
     const { topic, partitions } = this.#optionsOf('deleteTopicRecords', given, ['topic', 'partitions'])
     await this.#call('deleteRecords', {
       topic,
+      topicId,
       partitions: offsetEntriesOf(partitions).map(({ partition, offset }) => [partitionOf(partition), upTo(offset)]),
     })
   }

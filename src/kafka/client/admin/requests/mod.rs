@@ -89,8 +89,9 @@ pub(super) fn request(call: &AdminCall, partitions: Option<&[i32]>) -> Request {
         } => topics::list_offsets(topic, *timestamp, *read_committed, led),
         AdminCall::DeleteRecords {
             topic,
+            topic_id,
             partitions: wanted,
-        } => topics::delete_records(topic, wanted, led),
+        } => topics::delete_records(topic, *topic_id, wanted, led),
         AdminCall::FetchOffsets { group, topics } => {
             groups::fetch_offsets(group, topics.as_deref())
         }

@@ -1,5 +1,6 @@
 //! The requests about topics, their partitions and their records.
 
+use tabmq_base::types::Uuid;
 use tabmq_protocol::Request;
 use tabmq_protocol::messages::alter_partition_reassignments_request::{
     ReassignablePartition, ReassignableTopic,
@@ -118,7 +119,12 @@ pub(super) fn list_offsets(
         .into()
 }
 
-pub(super) fn delete_records(topic: &str, wanted: &[(i32, i64)], led: &[i32]) -> Request {
+pub(super) fn delete_records(
+    topic: &str,
+    id: Option<Uuid>,
+    wanted: &[(i32, i64)],
+    led: &[i32],
+) -> Request {
     let wanted = wanted
         .iter()
         .filter(|(partition, _)| led.contains(partition));
@@ -128,6 +134,7 @@ pub(super) fn delete_records(topic: &str, wanted: &[(i32, i64)], led: &[i32]) ->
             .with_offset(*offset)
     });
     let topic = DeleteRecordsTopic::default()
+        .with_topic_id(id.unwrap_or_default())
         .with_name(wire_topic(topic))
         .with_partitions(asked.collect());
     DeleteRecordsRequest::default()

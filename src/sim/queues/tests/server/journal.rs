@@ -318,6 +318,7 @@ fn a_server_whose_journal_was_trimmed_by_another_hand_still_starts() {
     h.kill_server();
     h.admin(AdminCall::DeleteRecords {
         topic: JOURNAL_TOPIC.to_owned(),
+        topic_id: None,
         partitions: vec![(0, -1)],
     })
     .unwrap();

@@ -83,6 +83,7 @@ fn a_new_topic_is_found_at_once_and_read_from_any_offset() {
     send(&mut h, 20..30, Compression::None);
     h.admin(AdminCall::DeleteRecords {
         topic: "t".to_owned(),
+        topic_id: None,
         partitions: vec![(0, 3)],
     })
     .unwrap();
