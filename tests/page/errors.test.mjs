@@ -51,7 +51,7 @@ const textOf = (code) => JSON.stringify(Object(en)[`error.${code}`])
 
 /** Values that a text leaves out: the reader knows them from what they did, or `detail` has them. */
 const LEFT_OUT = `unknownConfig.scope notReplicas.name unanswered.id unanswered.ms brokerState.state clientState.state
-  labServerState.state  notReady.cause scriptNotLoaded.cause siteUpdated.name siteUpdated.tab`.split(/\s+/)
+  labServerState.state  notReady.cause scriptNotLoaded.cause siteUpdated.name`.split(/\s+/)
 
 // i18n.test.mjs checks that Korean has the same keys and values.
 test('each code of the brokers, the clients and the Lab has a text with its values, and each text has a code', async () => {

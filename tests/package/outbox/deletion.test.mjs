@@ -162,6 +162,8 @@ test('a failed record is sent if the program retries it after the deletion of it
   const outbox = await start()
   await write('refused')
   await until('it has failed', () => outbox.getSnapshot().failed)
+  await outbox.retry((await outbox.failed())[0].id)
+  await until('it has failed again', async () => server.requests.length === 2 && (await outbox.failed()).length)
   await admin.deleteTopics({ topics: [topic] })
   server.answer = () => 200
   await outbox.retry((await outbox.failed())[0].id)

@@ -50,6 +50,22 @@ test("a joined tab's destroy rejects if the owner can't delete the data", LIMIT,
   assert.deepEqual(await joined.evaluate(() => indexedDB.databases()), [])
 })
 
+test('a joined tab closes if the owner ends in the middle of the deletion', LIMIT, async (t) => {
+  const openTab = await tabsOf(t)
+  const owner = await adding(await openTab(), 1)
+  const joined = await adding(await openTab(), 2)
+  const blocker = await openTab()
+  await blocker.evaluate(async () => {
+    const request = indexedDB.open('tabmq/album')
+    const database = await new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
+    Object.assign(globalThis, { database, asked: new Promise((resolve) => (database.onversionchange = resolve)) })
+  })
+  await owner.evaluate(async () => void (await import(String('/releases/uploads.js'))).destroy())
+  await blocker.evaluate(() => globalThis.asked)
+  await owner.close()
+  assert.equal((await closes(joined)).code, 'closedHere')
+})
+
 test('a destroy beside a frozen owner closes all tabs, and can be finished when that wakes up', LIMIT, async (t) => {
   const openTab = await tabsOf(t)
   const owner = await adding(await openTab(), 1)

@@ -40,7 +40,7 @@ export function checkTopicSpec(given) {
  */
 export function configText(value, option) {
   if (Array.isArray(value) && value.some(Array.isArray))
-    throw new TabmqOptionError(option, 'a list as the value of a config must not contain lists')
+    throw new TabmqOptionError(option, 'must not have nested lists')
   return String(value)
 }
 

@@ -37,8 +37,8 @@ export function isNewer(version, than) {
 export const siteUpdated = (name, newer) =>
   coded(
     'siteUpdated',
-    "The site was updated: a tab with tabmq {newer} has opened cluster '{name}', and this tab has {tab}. Reload this tab. If that does not help, close the other one.",
-    { name, newer, tab: PACKAGE_VERSION },
+    "The site was updated: a tab with tabmq {newer} has opened cluster '{name}'. Reload this tab, or else close that one.",
+    { name, newer },
   )
 
 /**

@@ -458,11 +458,9 @@ const deleteInTime = (database, whose) => within(DELETE_WAIT_MS, deleteDatabase(
 /** @param {string} whose */
 export const notDeleted = (whose) =>
   new KafkaJSNonRetriableError(
-    coded(
-      'notDeleted',
-      "The data of {name} can't be deleted: another tab still has it open, or the browser has not closed it yet for a worker that ended",
-      { name: whose },
-    ),
+    coded('notDeleted', "The data of {name} can't be deleted: another tab or an ended worker still has it open", {
+      name: whose,
+    }),
   )
 
 /**

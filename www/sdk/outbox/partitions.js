@@ -232,7 +232,7 @@ export class Partitions {
    * @param {Undelivered} undelivered
    */
   async confirm(undelivered) {
-    const { admin, topic, watch, log, signal } = this.#parts
+    const { admin, topic, watch, signal } = this.#parts
     const { partition, letters } = undelivered
     // A reset holds requests back, so it can lie between the two answers. One that replaces the topic shows in the id,
     // which therefore comes last. One that only empties it says so before the brokers answer again.
@@ -245,7 +245,7 @@ export class Partitions {
       else if (await this.#isCurrent(undelivered)) undelivered.confirmed = letters
     }
     await within(CONFIRM_MS, ask(), Error).catch((error) => {
-      log.info('The records are read again', { partition, error })
+      this.#parts.failed(error)
       this.#reopen(undelivered, sleep(PAUSE_MS, signal))
     })
     unwatch()

@@ -31,5 +31,7 @@ export async function queueResends(failures, partitions) {
 
     for (const { letter, record } of await failures.load(due))
       if (failures.isRetrying(letter)) undelivered.resend(letter, record)
+    // They may have to wait for their turn, and only this shows that they were retried before a deletion of the topic.
+    if (due.length > 0) partitions.confirm(undelivered)
   }
 }

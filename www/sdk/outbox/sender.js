@@ -302,7 +302,7 @@ export class Sender {
     const { send, timeout, topic } = this.#parts.options
     const ending = new AbortController()
     const { signal } = ending
-    const end = () => ending.abort(new KafkaJSError('Another tab sends these records now, or they were deleted'))
+    const end = () => ending.abort(new KafkaJSError('Another tab sends these records, or they were deleted'))
     const timer = setTimeout(
       () => ending.abort(new KafkaJSTimeout(`The server did not answer within ${timeout} ms`)),
       timeout,

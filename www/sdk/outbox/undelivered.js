@@ -385,6 +385,7 @@ export class Undelivered {
   finish(keyQueue, count) {
     const key = keyOf(keyQueue.records[0])
     for (const record of keyQueue.records.splice(0, count)) {
+      this.confirmed = this.confirmed.filter((letter) => letter !== this.letterOf(record))
       if (!this.#resends.delete(record)) this.tries.delete(this.#markSent(record))
       this.bytes -= sizeOf(record)
     }

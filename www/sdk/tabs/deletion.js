@@ -52,11 +52,16 @@ export class Deletion {
   run() {
     this.pending ??= (this.#tab.closed.aborted ? this.#destroyClosed() : this.#destroyOpen()).finally(() => {
       this.pending = null
-      if (this.#tab.closed.aborted) return
-      this.#presence.say({ type: 'notDestroyed', clusterId: this.#tab.state().clusterId })
-      this.#tab.close('destroyed')
+      this.#giveUp()
     })
     return this.pending
+  }
+
+  /** Closes the cluster in all tabs, unless this one has closed it already. */
+  #giveUp() {
+    if (this.#tab.closed.aborted) return
+    this.#presence.say({ type: 'notDestroyed', clusterId: this.#tab.state().clusterId })
+    this.#tab.close('destroyed')
   }
 
   /** For another tab. If this one was frozen and has lost the lock, the data may be newer than the request. */
@@ -121,6 +126,9 @@ export class Deletion {
     this.#tab.state().owning?.cluster?.end()
     try {
       await deleteData(this.#name)
+    } catch (error) {
+      this.#giveUp()
+      throw error
     } finally {
       this.#tab.close('destroyed')
       hold.release()

@@ -131,6 +131,11 @@ export class Ownership {
   /** The reason why the last owner stopped. */
   #lastOwnerEndReason = 'closed'
   #isDeleted = false
+  /**
+   * The link with an owner that has begun to delete the data.
+   * @type {Joined | null}
+   */
+  #doomed = null
   #closing = closingForMany()
 
   /**
@@ -744,6 +749,7 @@ export class Ownership {
    */
   #onOwnerLinkEnded(joined, reason) {
     if (this.#joined !== joined) return
+    if (this.#doomed === joined) reason = 'destroyed'
     this.#joined = null
     if (this.#role === 'joined') this.#role = 'waiting'
     this.#lastOwnerEndReason = reason
@@ -842,6 +848,8 @@ export class Ownership {
         else this.#search?.ask()
         break
       case 'destroying':
+        // The owner may end before it has finished, and nobody must then go on with the rest of the data.
+        if (this.#joined?.owner === message.tab) this.#doomed = this.#joined
         if (this.#opening || this.#role !== 'waiting' || this.#ownedCluster) break
         this.#lastOwnerEndReason = 'destroyed'
         this.#close()

@@ -9,5 +9,5 @@ import { unlessUnknown } from './topic-roles.js'
 export async function replicationFactorOf(admin, topic) {
   const described = await admin.describeTopics({ topics: [topic] }).catch(unlessUnknown)
   // A partition that moves has both its old and its new replicas.
-  return described?.topics[0].partitions.map(({ replicas }) => replicas.length).sort((a, b) => a - b)[0] ?? -1
+  return described ? Math.min(...described.topics[0].partitions.map(({ replicas }) => replicas.length)) : -1
 }
