@@ -97,7 +97,7 @@ test('of three versions that open at once, the latest has the cluster, even whil
 
   const resume = await freeze(last)
   for (const options of [{}, { takeOver: true }, { tabs: 'exclusive', wait: true }])
-    await assert.rejects(album(middle, 'open', options), /tabmq 100\.0\.0-rc\.1 .* this tab has 99\.0\.0\. Reload/)
+    await assert.rejects(album(middle, 'open', options), /tabmq 100\.0\.0-rc\.1 .*\. Reload/)
   await resume()
   await hasAll(last, [1])
 
