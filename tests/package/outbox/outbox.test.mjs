@@ -55,7 +55,12 @@ test('every tab counts all records that wait, without markers and aborted or del
     Array.from({ length: count }, (_, n) => ({ key, value: 'x'.repeat(2000), partition: n % 3 }))
   await kafka.producer().send({ topic, messages: [...messages(30, 'ben'), ...messages(3000, 'ann')] })
   let down = ['ann', 'ben']
-  const options = { topic, send: (records) => !down.includes(records[0].key.text()), retry: NEVER }
+  const tried = new Set()
+  function send(records) {
+    for (const { id } of records) tried.add(id)
+    return !down.includes(records[0].key.text())
+  }
+  const options = { topic, send, retry: NEVER }
   const tabs = [await cluster.upstream(options), await cluster.upstream(options)]
   const counts = () => tabs.map((tab) => tab.getSnapshot().waiting)
   const counted = (/** @type {number} */ count) => until(`${count} wait`, () => counts().every((one) => one === count))
@@ -76,7 +81,15 @@ test('every tab counts all records that wait, without markers and aborted or del
   await counted(3010)
   await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '510' }] })
   await counted(2510)
-  await until('both know which fail', () => tabs.every((tab) => tab.getSnapshot().failing === 200))
+  // Each partition begins with Ben's ten records. The size of a request depends on how its records were fetched.
+  const failing = (partition, from) =>
+    [...tried]
+      .map((id) => id.split('.').slice(2, 4).map(Number))
+      .filter(([at, offset]) => at === partition && offset >= from).length
+  await until('the records after the deleted ones are tried', () => failing(0, 510) > 0)
+  await until('both know which fail', () =>
+    tabs.every((tab) => tab.getSnapshot().failing === failing(0, 510) + failing(1, 10) + failing(2, 10)),
+  )
   down = []
   tabs[0].tryNow()
   await counted(0)
