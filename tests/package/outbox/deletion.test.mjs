@@ -156,6 +156,77 @@ for (const [name, failed] of [
     )
   })
 
+/** An app whose record `refused` has failed. From then on, the server wants a login. */
+async function withFailedRecord(t) {
+  const app = await setUp(t)
+  app.server.answer = () => 422
+  const outbox = await app.start()
+  await app.write('refused')
+  await until('it has failed', () => outbox.getSnapshot().failed)
+  app.server.answer = () => 401
+  const [{ id }] = await outbox.failed()
+  return { ...app, outbox, id }
+}
+
+/** After a login, only a new record arrives, and the other one has failed until the program decides again. */
+async function assertRetryHasEnded({ server, write }, outbox, action) {
+  server.answer = () => 200
+  outbox.tryNow()
+  await write('next')
+  await until('the next record has arrived', () => server.accepted.includes('next'))
+  const failed = await outbox.failed()
+  assert.deepEqual([server.accepted, failed.map(({ value }) => value.text())], [['next'], ['refused']])
+
+  assert.deepEqual((await Promise.all([outbox[action](failed[0].id), outbox[action](failed[0].id)])).sort(), [
+    false,
+    true,
+  ])
+  await until('it is settled', () => outbox.getSnapshot().waiting + outbox.getSnapshot().failed === 0)
+  assert.deepEqual(server.accepted, action === 'retry' ? ['next', 'refused'] : ['next'])
+}
+
+for (const action of ['retry', 'cancel']) {
+  test(`a deletion right after a retry ends it, and ${action} works afterwards`, async (t) => {
+    const app = await withFailedRecord(t)
+    await app.outbox.retry(app.id)
+    await DELETIONS.deleteTopics(app)
+    await assertRetryHasEnded(app, app.outbox, action)
+  })
+
+  test(`a deletion while no outbox runs ends a retry, and ${action} works afterwards`, async (t) => {
+    const app = await withFailedRecord(t)
+    await app.outbox.retry(app.id)
+    await app.outbox.stop()
+    await DELETIONS.deleteTopics(app)
+    await assertRetryHasEnded(app, await app.start(), action)
+  })
+}
+
+test('a deletion ends a retry that was restored from a snapshot', async (t) => {
+  const source = await withFailedRecord(t)
+  await source.outbox.retry(source.id)
+  const app = await setUp(t)
+  await app.cluster.restore(await source.cluster.snapshot())
+  app.server.answer = () => 401
+  const first = await app.start()
+  await until('the retry waits for a login', () => first.getSnapshot().failing)
+  await first.stop()
+  await DELETIONS.deleteTopics(app)
+  await assertRetryHasEnded(app, await app.start(), 'retry')
+})
+
+test('a retry right after a deletion is sent, although the deletion has ended an earlier one', async (t) => {
+  const app = await withFailedRecord(t)
+  const { outbox, server, id } = app
+  await outbox.retry(id)
+  await until('the retry waits for a login', () => outbox.getSnapshot().failing)
+  await DELETIONS.deleteTopics(app)
+  assert.equal(await outbox.retry(id), true)
+  server.answer = () => 200
+  outbox.tryNow()
+  await until('it has arrived', () => server.accepted.includes('refused'))
+})
+
 test('a failed record is sent if the program retries it after the deletion of its topic', async (t) => {
   const { admin, server, start, write } = await setUp(t)
   server.answer = () => 422

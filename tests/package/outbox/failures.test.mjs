@@ -268,6 +268,6 @@ test('an outbox stops at the decisions of a newer tabmq', async (t) => {
   const { producer, start } = await refusing(t, 'orders')
   await producer.send({ topic: 'dlq.orders', messages: [oldLetter('orders', 0, { value: 'a' })] })
   const outbox = await start({ logLevel: 0 })
-  await sendTo(producer, '__outbox.dlq.orders', '{"version":2}')
-  await until('it says why', () => /has version 2/.test(outbox.getSnapshot().error?.message))
+  await sendTo(producer, '__outbox.dlq.orders', '{"version":3}')
+  await until('it says why', () => /has version 3/.test(outbox.getSnapshot().error?.message))
 })

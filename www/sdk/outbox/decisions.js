@@ -3,15 +3,21 @@
 //
 // A record's key names a letter, and its value is like this:
 //
-//   {"version":1,"call":"…","action":"refuse","tries":1,"message":"…"}
+//   {"version":2,"call":"…","action":"retry","topicId":"…","logId":"…"}
+//   {"version":2,"call":"…","action":"refuse","tries":1,"message":"…"}
 //
 // An action counts only in the state that `STEPS` names. So if two tabs decide at once, the order of the log says
 // which one has won. Each finds its own record by the random `call`.
+//
+// Letters outlive the outbox's topic, but a retry must not. So the program's decisions have the ids of that topic and
+// of this log. If only the first has changed since, the topic was deleted, and the letter counts as failed. A restore
+// changes both, and version 1 has neither: such a retry holds, and is stored again with the present ids.
 import { KafkaJSError, parseCommitMetadata } from '../base/index.js'
+import { topicIdOf, unlessUnknown } from '../kafka/index.js'
 import { randomText } from '../platform/index.js'
 import { serial } from './serial.js'
 
-const VERSION = 1
+const VERSION = 2
 
 /**
  * @typedef {import('./letters.js').Letter} Letter
@@ -20,6 +26,9 @@ const VERSION = 1
  * @property {'failed' | 'retrying' | 'settled'} state
  * @property {number} [tries] those of the last retry, if that has failed too
  * @property {string} [message] its error
+ * @property {string} [topicId] that of the outbox's topic when the program decided
+ * @property {string} [logId] that of this log at the time
+ * @property {boolean} [hasLapsed] true for a retry whose topic was gone at the last refresh
  */
 
 /** @type {Record<Action, { from: Outcome['state'], to: Outcome['state'] }>} */
@@ -36,7 +45,7 @@ const UNDECIDED = { state: 'failed' }
 /** Follows the log, and appends to it. */
 export class Decisions {
   #parts
-  #topicId = ''
+  #logId = ''
   /** @type {Map<string, Outcome>} */
   #outcomes = new Map()
 
@@ -57,22 +66,40 @@ export class Decisions {
 
   /** @param {Letter} letter */
   outcomeOf(letter) {
-    return this.#outcomes.get(letter.decisionKey) ?? UNDECIDED
+    const outcome = this.#outcomes.get(letter.decisionKey)
+    return outcome && !outcome.hasLapsed ? outcome : UNDECIDED
+  }
+
+  /**
+   * Stores the retries again that are from a snapshot or of version 1, so that a deletion ends them too.
+   * @param {Letter[]} letters that are to be sent again
+   */
+  renew(letters) {
+    const foreign = letters.filter((letter) => {
+      const { state, logId } = this.outcomeOf(letter)
+      return state === 'retrying' && logId !== this.#logId
+    })
+    return Promise.all(foreign.map((letter) => this.decide(letter, 'retry')))
   }
 
   /**
    * Stores a decision. Resolves with false if another one came first.
    * @param {Letter} letter
    * @param {Action} action
-   * @param {Omit<Outcome, 'state'>} [details]
+   * @param {Pick<Outcome, 'tries' | 'message'>} [details]
    */
   async decide(letter, action, details) {
     const { topic } = this
     const call = randomText()
-    const value = JSON.stringify({ version: VERSION, call, action, ...details })
     this.#calls.set(call, undefined)
     try {
-      await this.#ensureTopic()
+      const ids = await this.#ensureTopics()
+      const value = JSON.stringify({
+        version: VERSION,
+        call,
+        action,
+        ...(STEPS[action].from === 'failed' ? ids : details),
+      })
       await this.#parts.producer.send({ topic, messages: [{ partition: 0, key: letter.decisionKey, value }] })
       await this.refresh()
       const hasWon = this.#calls.get(call)
@@ -83,13 +110,16 @@ export class Decisions {
     }
   }
 
-  #ensureTopic = serial(async () => void (await this.#parts.retentionGuard.letters(this.topic, this.#parts.topic)))
+  #ensureTopics = serial(async () => {
+    const { retentionGuard, topic } = this.#parts
+    return { topicId: await retentionGuard.records(topic), logId: await retentionGuard.letters(this.topic, topic) }
+  })
 
   refresh = serial(async () => {
-    const { reader, group } = this.#parts
-    const { topicId, ranges } = await reader.extentOf(this.topic)
-    if (topicId !== this.#topicId) {
-      this.#topicId = topicId
+    const { admin, reader, topic, group } = this.#parts
+    const { topicId: logId, ranges } = await reader.extentOf(this.topic)
+    if (logId !== this.#logId) {
+      this.#logId = logId
       this.#outcomes.clear()
       this.next = 0
     }
@@ -99,12 +129,26 @@ export class Decisions {
       for (const { key, value } of batch.messages) {
         const { call, action, ...details } = parseCommitMetadata(String(value), VERSION, group)
         const step = STEPS[/** @type {Action} */ (action)]
-        const { state } = this.#outcomes.get(String(key)) ?? UNDECIDED
-        const hasWon = step?.from === state
+        const hasWon = step?.from === stateFor(details, this.#outcomes.get(String(key)) ?? UNDECIDED)
         if (hasWon) this.#outcomes.set(String(key), { ...details, state: step.to })
         if (this.#calls.has(call)) this.#calls.set(call, hasWon)
       }
       this.next = batch.lastOffset + 1
     }
+
+    const retries = [...this.#outcomes.values()].filter((one) => one.state === 'retrying' && one.logId === logId)
+    if (retries.length === 0) return
+    const topicId = await topicIdOf(admin, topic).catch(unlessUnknown)
+    for (const retry of retries) retry.hasLapsed = retry.topicId !== topicId
   })
 }
+
+/**
+ * The state that a decision meets. A retry with other ids does not stand in the program's way.
+ * @param {Pick<Outcome, 'topicId' | 'logId'>} decision
+ * @param {Outcome} outcome
+ */
+const stateFor = ({ topicId, logId }, outcome) =>
+  outcome.state === 'retrying' && topicId && (topicId !== outcome.topicId || logId !== outcome.logId)
+    ? 'failed'
+    : outcome.state

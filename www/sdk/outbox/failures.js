@@ -166,12 +166,8 @@ export class Failures {
    */
   async refuseOutdated(letters) {
     await this.refresh()
-    await this.refuse(letters.filter((letter) => letter.row !== 'current' && this.isRetrying(letter)))
-  }
-
-  /** @param {Letter[]} letters that are to be sent again, and fail instead */
-  refuse(letters) {
-    return Promise.all(letters.map((letter) => this.decisions.decide(letter, 'refuse')))
+    const outdated = letters.filter((letter) => letter.row !== 'current' && this.isRetrying(letter))
+    await Promise.all(outdated.map((letter) => this.decisions.decide(letter, 'refuse')))
   }
 
   /**

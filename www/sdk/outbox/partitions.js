@@ -1,5 +1,6 @@
 // The partitions of an outbox that this tab sends: finds out where to resume, reads their records, and commits the
 // progress.
+import { KafkaJSTimeout } from '../base/index.js'
 import { sleep, within } from '../platform/index.js'
 import { topicIdOf } from '../kafka/index.js'
 import { MemoryBudget } from './memory.js'
@@ -169,10 +170,6 @@ export class Partitions {
     const committed = commits.get(partition) ?? NOTHING_COMMITTED
 
     let undelivered = await earlier
-    // The dead letters outlive their topic, but must not be sent after its deletion unless the program asks again.
-    const { failures } = this.#parts
-    if (undelivered?.topicId !== topicId && undelivered?.confirmed.some((letter) => failures.isRetrying(letter)))
-      await this.#retryUntilStopped(() => failures.refuse(failures.retrying))
     const progress = await this.#validProgress(partition, committed, topicId)
     if (this.#parts.signal.aborted) return undelivered ?? null
 
@@ -233,7 +230,7 @@ export class Partitions {
    */
   async confirm(undelivered) {
     const { admin, topic, watch, signal } = this.#parts
-    const { partition, letters } = undelivered
+    const { partition } = undelivered
     // A reset holds requests back, so it can lie between the two answers. One that replaces the topic shows in the id,
     // which therefore comes last. One that only empties it says so before the brokers answer again.
     const unwatch = watch(
@@ -242,9 +239,10 @@ export class Partitions {
     const ask = async () => {
       const [{ offset }] = await admin.listOffsets({ topic, partitions: [partition], at: 'logStart' })
       if (undelivered.firstQueued < Number(offset)) this.#reopen(undelivered)
-      else if (await this.#isCurrent(undelivered)) undelivered.confirmed = letters
+      else await this.#isCurrent(undelivered)
     }
-    await within(CONFIRM_MS, ask(), Error).catch((error) => {
+    const late = () => new KafkaJSTimeout(`The brokers did not answer within ${CONFIRM_MS} ms`)
+    await within(CONFIRM_MS, ask(), late).catch((error) => {
       this.#parts.failed(error)
       this.#reopen(undelivered, sleep(PAUSE_MS, signal))
     })

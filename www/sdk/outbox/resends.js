@@ -10,6 +10,7 @@ const BYTES_MAX = 1 << 20
  * @param {import('./partitions.js').Partitions} partitions
  */
 export async function queueResends(failures, partitions) {
+  if (partitions.ready.size > 0) await failures.decisions.renew(failures.retrying)
   for (const undelivered of [...partitions.ready]) {
     /** @param {import('./letters.js').Letter} letter */
     const isDue = ({ partition, offset, key, row }) =>
@@ -31,7 +32,5 @@ export async function queueResends(failures, partitions) {
 
     for (const { letter, record } of await failures.load(due))
       if (failures.isRetrying(letter)) undelivered.resend(letter, record)
-    // They may have to wait for their turn, and only this shows that they were retried before a deletion of the topic.
-    if (due.length > 0) partitions.confirm(undelivered)
   }
 }

@@ -1,11 +1,13 @@
 /**
  * Returns a function that resolves with a run of `work` that begins after the call. Runs don't overlap, and calls that
  * wait share the next one.
- * @param {() => Promise<void>} work
+ * @template T
+ * @param {() => Promise<T>} work
  */
 export function serial(work) {
+  /** @type {Promise<unknown>} */
   let last = Promise.resolve()
-  /** @type {Promise<void> | null} */
+  /** @type {Promise<T> | null} */
   let next = null
   const begin = () => {
     next = null

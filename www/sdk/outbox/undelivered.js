@@ -100,12 +100,6 @@ export class Undelivered {
    */
   #resends = new Map()
 
-  /**
-   * The letters that were in the queues when the brokers last confirmed the topic.
-   * @type {Letter[]}
-   */
-  confirmed = []
-
   #left = new AbortController()
   /** Holds back all keys that have failed: see mixer.js. */
   retryPause = new Pause()
@@ -385,7 +379,6 @@ export class Undelivered {
   finish(keyQueue, count) {
     const key = keyOf(keyQueue.records[0])
     for (const record of keyQueue.records.splice(0, count)) {
-      this.confirmed = this.confirmed.filter((letter) => letter !== this.letterOf(record))
       if (!this.#resends.delete(record)) this.tries.delete(this.#markSent(record))
       this.bytes -= sizeOf(record)
     }
