@@ -5,7 +5,7 @@
 //   index.js    everything but the wasm; contains the scripts of the workers as strings
 //   inline.js   the same with the wasm, for apps that can't load files at run time
 //   slim.js     index.js, but it loads `migrate` and `salvage` on demand. index.js stays one file, because sites cache it by name
-//   lazy.js     for Angular: imports the wasm of inline.js on first use. Its lazy-main.js is index.js, but loads the waits and the worker's script on demand
+//   lazy.js     for Angular: imports the wasm of inline.js on first use. Its lazy-main.js is index.js, but has the outbox, the waits and the worker's script in chunks
 //   worker.js   the worker of a broker; hub.js: the SharedWorker that connects tabs. For pages whose CSP forbids scripts from strings
 //   node.js     the package for Node, and node.cjs for `require`, which Jest uses; contains thread.js, the script of a broker's thread. cli.js: `npx tabmq`
 //   ui.js       serves the page in ui/, for `cluster.ui()`
@@ -167,7 +167,7 @@ async function bundle(name, { format, texts = {}, source = name, node = false, c
   const { outputFiles } = await build({
     ...(loadsWasm ? { stdin: { contents, resolveDir: sources } } : { entryPoints: [join(sources, source)] }),
     ...(chunkNames
-      ? { splitting: true, outdir: out, entryNames: basename(name, '.js'), chunkNames }
+      ? { splitting: true, outdir: out, entryNames: basename(name, '.js'), chunkNames: `${chunkNames}-[hash]` }
       : { outfile: join(out, name) }),
     bundle: true,
     external: ['./amqp.chunk.js', './lazy-worker.js'],
@@ -193,10 +193,14 @@ async function bundle(name, { format, texts = {}, source = name, node = false, c
       banner: { js: "const hereUrl = require('node:url').pathToFileURL(__filename).href" },
     }),
   })
+  // esbuild's hash depends on the output folder, so each chunk gets a number instead.
+  const hashes = outputFiles.flatMap(({ path }) => path.match(/-[A-Z0-9]{8}\.js$/) ?? [])
+  const numbered = (/** @type {string} */ text) =>
+    hashes.reduce((changed, hash, at) => changed.replaceAll(hash, `-${at}.js`), text)
   for (const { path, text } of outputFiles)
     await writeFile(
-      path,
-      path.endsWith('.map') ? withoutTexts(text) : text.replace(`"${AMQP_PLACEHOLDER}"`, AMQP_IMPORT),
+      numbered(path),
+      path.endsWith('.map') ? withoutTexts(text) : numbered(text).replace(`"${AMQP_PLACEHOLDER}"`, AMQP_IMPORT),
     )
   const script = outputFiles.find(({ path }) => path.endsWith('.js'))
   return (script?.text ?? '').replace(/\n\/\/# sourceMappingURL=.*\n*$/, '')
@@ -248,6 +252,10 @@ const LAZY_JOBS = `export async function openJobs(...given) {
   const [{ openJobs }] = await Promise.all([import('./jobs.js'), import('./amqp.chunk.js')])
   return openJobs(...given)
 }
+`
+/** It loads at once, because an app may start its outbox when the network is gone. `upstream` reports a failure. */
+const LAZY_OUTBOX = `export const importOutbox = () => import('../outbox/index.js')
+importOutbox().catch(() => {})
 `
 /** The devtools call `_openCodec`. */
 const LAZY_REGISTRY = ['openRegistry', '_openCodec']
@@ -345,7 +353,7 @@ async function bundleEngine() {
   const wasmText = await packed('tabmq_bg.wasm')
   const texts = { 'embedded.js': exporting({ workerText, hubText }) + 'export const wasmText = undefined\n' }
   const whole = await bundle('index.js', { format: 'esm', texts })
-  // An open page must not get another build's chunk. esbuild's own hash would depend on the output folder.
+  // An open page must not get another build's chunk.
   const hash = createHash('sha256').update(whole).digest('hex').slice(0, 8)
   await bundle('slim.js', { format: 'esm', source: 'index.js', texts, chunkNames: `slim-[name]-${hash}` })
   await bundle('inline.js', {
@@ -361,6 +369,7 @@ async function bundleEngine() {
     source: 'index.js',
     texts: {
       ...texts,
+      'outbox-import.js': LAZY_OUTBOX,
       'waits-import.js': "export const importWaits = () => import('../waits/index.js')",
       'worker-import.js': "export const importWorker = () => import('./lazy-worker.js')",
     },

@@ -13,6 +13,7 @@ const contents = `
   import { openRegistry } from 'tabmq/registry'
   export async function open() {
     const cluster = await createCluster()
+    globalThis.startOutbox = () => cluster.upstream({ topic: 'orders', send: () => true })
     await openJobs(cluster, 'uploads')
     await cluster.drained()
     // The devtools import the entry in this way.
@@ -44,11 +45,15 @@ test("a build with Angular's conditions loads the wasm from lazy chunks", { time
 
   const site = await startSite(t, { '/app/': outdir })
   const browser = await openChromium(t)
+  let page
   const openTab = async ({ isOffline = false } = {}) => {
-    const page = await browser.open(`${site.url}/pages/blank.html`)
+    page = await browser.open(`${site.url}/pages/blank.html`)
     if (isOffline) await page.route(/inline/, (route) => route.abort())
     return page.evaluate(async (app) => (await import(app)).open().catch(String), '/app/stdin.js')
   }
   assert.match(await openTab({ isOffline: true }), /^TabmqStartError: tabmq_bg\.wasm could not be loaded: .*inline/)
   assert.deepEqual([await openTab(), await openTab()], ['owner running', 'joined running'])
+
+  await page.route(/\/app\//, (route) => route.abort())
+  assert.equal(await page.evaluate('startOutbox().then((outbox) => outbox.topic)'), 'orders', 'without a network')
 })

@@ -63,7 +63,7 @@ export class LogReader {
       const { topic, partition, offset } = request
       const [start] = await this.#admin.listOffsets({ topic, partitions: [partition], at: 'logStart' })
       if (offset >= Number(start.offset)) return this.#reader.fetch(request)
-      const deleted = new KafkaJSError('Its records were deleted')
+      const deleted = new KafkaJSError(`Offset ${offset} of ${topic}-${partition} was deleted`)
       throw Object.assign(deleted, { type: 'OFFSET_OUT_OF_RANGE' })
     })
   }

@@ -34,7 +34,7 @@ import { PortSocket } from '../net/index.js'
 import { BatchReader, Handlers, Kafka, lend, shareReaders, watchRebalances } from '../kafka/index.js'
 import { CURRENT, UnfinishedRestores, exportTopic, importTopic, restore, takeSnapshot } from '../files/index.js'
 import { importWaits } from './waits-import.js'
-import { Upstream } from '../outbox/index.js'
+import { importOutbox } from './outbox-import.js'
 import {
   Clock,
   HOST_PREFIX,
@@ -486,6 +486,7 @@ export class ClusterTab {
 
   /** Takes the records of a topic to a server. @param {import('../index.js').UpstreamOptions} options */
   async upstream(options) {
+    const { Upstream } = await importOutbox()
     this.closed.throwIfAborted()
     const cluster = { closed: this.closed, watch: this.#feed.watch.bind(this.#feed), isStored: this.#isStored }
     return new Upstream((logging) => this.kafka({ clientId: 'tabmq-upstream', ...logging }), cluster, options).start()
