@@ -1,4 +1,4 @@
-// Runs the JavaScript tests that tests/schedule.txt gives to some tiers, several files at a time:
+// Runs the JavaScript tests of some tiers (tests/schedule.txt), several files at a time:
 //
 //   node scripts/run-tests.mjs TIER... [FOLDER or FILE ...]
 //
@@ -18,7 +18,7 @@ import { LATE_TIER_UP } from '../tests/support/v8-flags.mjs'
 import { Failure, numberOf } from './lib/env.mjs'
 import { remove } from './lib/files.mjs'
 import { exitCodeOf, main } from './lib/processes.mjs'
-import { TIERS, patternOf, readSchedule, rowsOf } from './lib/schedule.mjs'
+import { TIERS, filterOf, readSchedule, tiersOf } from './lib/schedule.mjs'
 
 /** How long a file may take to close its browsers when it is ended. */
 const GRACE_MS = 2000
@@ -58,7 +58,7 @@ function chooseFiles() {
   } catch (error) {
     refuse(error instanceof Error ? error.message : String(error))
   }
-  const ofTiers = all.filter((file) => rowsOf(file).some(({ tier }) => tiers.includes(tier)))
+  const ofTiers = all.filter((file) => tiersOf(file).some((tier) => tiers.includes(tier)))
   const lack = `the schedule has no tests of ${tiers.join(' or ')}`
   if (ofTiers.length === 0) refuse(lack)
   const atPlaces = places.flatMap((place) => {
@@ -118,7 +118,7 @@ async function run(file) {
     `--test-reporter=${reporter}`,
     `--test-reporter-destination=${to}`,
   ])
-  const selection = file.exceptions.length > 0 ? [`--test-name-pattern=${patternOf(file, tiers)}`] : []
+  const selection = file.tags.length > 0 ? [`--experimental-test-tag-filter=${filterOf(file, tiers)}`] : []
   const signal = AbortSignal.timeout(limitS * 1000)
   const code = await exitCodeOf(['node', LATE_TIER_UP, '--test', ...reporters, ...selection, file.path], {
     // With NODE_TEST_CONTEXT, Node takes this for a test within a test, and runs nothing.
@@ -134,7 +134,7 @@ async function run(file) {
   await remove(folder)
 
   if (signal.aborted) result.failure = `not done after ${limitS} s`
-  result.failure ??= code === 0 ? unusedRow(file, result.tap) : 'failed'
+  result.failure ??= code === 0 ? lackOfTests(file, result.tap) : 'failed'
   console.log(`${result.failure ? 'FAIL' : 'ok  '} ${seconds.padStart(6)} s  ${name} (${++ended}/${files.length})`)
   if (result.failure) console.log(`${result.printed}\n${result.failure}: ${name}\n`)
   else if (jobs === 1) console.log(result.printed)
@@ -147,13 +147,10 @@ async function run(file) {
  */
 function testsOf(tap) {
   const unescape = (/** @type {string} */ text) => text.replace(/\\([#\\])/g, '$1')
-  return [...tap.matchAll(/^( *)(?:not )?ok \d+ - (.*?)(?: # (?:SKIP|TODO) ?(.*))?$/gm)].map(
-    ([, indent, title, reason]) => ({
-      title: unescape(title),
-      isSubtest: indent !== '',
-      skip: reason === undefined ? undefined : unescape(reason) || 'no reason given',
-    }),
-  )
+  return [...tap.matchAll(/^ *(?:not )?ok \d+ - (.*?)(?: # (?:SKIP|TODO) ?(.*))?$/gm)].map(([, title, reason]) => ({
+    title: unescape(title),
+    skip: reason === undefined ? undefined : unescape(reason) || 'no reason given',
+  }))
 }
 
 /** @param {string} tap */
@@ -162,17 +159,12 @@ function skipsOf(tap) {
 }
 
 /**
- * Says which of the file's rows has selected no test, as happens when a test is renamed. Node passes such a run.
+ * Says so if no test has run. Node passes such a file, and reports it as one test with the file's name.
  * @param {TestFile} file
  * @param {string} tap
  */
-function unusedRow(file, tap) {
-  const rows = rowsOf(file)
-  // Node reports a file without tests as one test, with the file's name.
-  const tests = testsOf(tap).filter(({ title, isSubtest }) => !isSubtest && !file.path.endsWith(title))
-  const used = tests.map(({ title }) => rows.find(({ words }) => title.includes(words)))
-  const unused = rows.find((row) => tiers.includes(row.tier) && !used.includes(row))
-  return unused && `no test belongs to the schedule's row ${unused.tier} ${unused.words ? `"${unused.words}"` : 'FILE'}`
+function lackOfTests(file, tap) {
+  if (testsOf(tap).every(({ title }) => file.path.endsWith(title))) return `no test belongs to ${tiers.join(' or ')}`
 }
 
 /** @param {TestFile} file */

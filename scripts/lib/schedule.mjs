@@ -7,15 +7,13 @@ export const TIERS = ['quick', 'ci', 'more', 'tools', 'release', 'compare']
 /**
  * @typedef {object} TestFile
  * @property {string} path absolute
- * @property {string} tier of the tests that no exception names
- * @property {{ tier: string, words: string }[]} exceptions a test has the tier of the first one whose words are in its
- *   title
+ * @property {string} tier of the tests without a tag
+ * @property {string[]} tags the other tiers that its tests have
  * @property {boolean} isAlone
  * @property {boolean} isSlow
  */
 
-const ROW =
-  /^(?<tier>\w+)\s+(?:"(?<words>.+?)"|(?<folder>\S+\/)|(?<name>\S+\.[cm]?js)(?:\s+(?<flag>alone|slow))?)(?:\s+#.*)?$/
+const ROW = /^(?<tier>\w+)\s+(?:(?<folder>\S+\/)|(?<name>\S+\.[cm]?js)(?:\s+(?<flag>alone|slow))?)(?:\s+#.*)?$/
 const COMPARISON = 'compare.mjs'
 
 /**
@@ -37,10 +35,19 @@ export function readSchedule(table) {
       if (folder === root) throw new Error(`${table}: no row gives a tier to ${relative(root, path)} or its folder`)
     }
   }
-  return paths.map(
-    (path) => files.get(path) ?? { path, tier: defaultTier(path), exceptions: [], isAlone: false, isSlow: false },
-  )
+  return paths.map((path) => {
+    const { tier, flag } = files.get(path) ?? { tier: defaultTier(path) }
+    const tags = tagsIn(readFileSync(path, 'utf8')).filter((tag) => tag !== tier)
+    return { path, tier, tags, isAlone: flag === 'alone', isSlow: flag === 'slow' }
+  })
 }
+
+/**
+ * The tiers that a file has in the form `tags: ['more']`, also after a condition. Loading it to ask would run its
+ * setup. A test whose tag is not found here runs in its file's tier, so none is lost.
+ * @param {string} source
+ */
+const tagsIn = (source) => TIERS.filter((tier) => new RegExp(`\\btags: [^}]*\\['${tier}'\\]`).test(source))
 
 /**
  * @param {string} folder
@@ -60,58 +67,43 @@ function findTestFiles(folder) {
  * @param {string[]} paths of all test files
  */
 function readRows(table, paths) {
-  /** @type {Map<string, TestFile>} */
+  /** @type {Map<string, { tier: string, flag?: string }>} */
   const files = new Map()
   /** @type {Map<string, string>} */
   const folders = new Map()
-  /** @type {TestFile | undefined} */
-  let file
   for (const [index, line] of readFileSync(table, 'utf8').split('\n').entries()) {
     const row = line.trim()
     if (row === '' || row.startsWith('#')) continue
     const wrong = (/** @type {string} */ reason) => new Error(`${table}:${index + 1}: ${reason}`)
-    const { tier, words, folder, name, flag } = ROW.exec(row)?.groups ?? {}
-    if (!tier) throw wrong('expected TIER FOLDER/, TIER FILE [alone|slow], or TIER "WORDS"')
+    const { tier, folder, name, flag } = ROW.exec(row)?.groups ?? {}
+    if (!tier) throw wrong('expected TIER FOLDER/, or TIER FILE [alone|slow]')
     if (!TIERS.includes(tier)) throw wrong(`the tier must be one of ${TIERS.join(', ')}`)
-
-    if (words) {
-      if (!file) throw wrong('the words of a title must follow their file')
-      file.exceptions.push({ tier, words })
-      continue
-    }
 
     const path = resolve(dirname(table), folder ?? name)
     if (files.has(path) || folders.has(path)) throw wrong(`${folder ?? name} has a row already`)
     if (folder) {
       if (!paths.some((test) => test.startsWith(join(path, sep)))) throw wrong(`there is no test file in ${folder}`)
       folders.set(path, tier)
-      file = undefined
     } else {
       if (!paths.includes(path)) throw wrong(`there is no test file ${name}`)
-      file = { path, tier, exceptions: [], isAlone: flag === 'alone', isSlow: flag === 'slow' }
-      files.set(path, file)
+      files.set(path, { tier, flag })
     }
   }
   return { files, folders }
 }
 
 /**
- * The rows of a file in the order in which they apply. The last one matches every title.
+ * A file's own tier, and those of its tagged tests.
  * @param {TestFile} file
  */
-export const rowsOf = ({ exceptions, tier }) => [...exceptions, { tier, words: '' }]
+export const tiersOf = ({ tier, tags }) => [tier, ...tags]
 
 /**
- * The value of Node's --test-name-pattern that selects a file's tests of these tiers.
- * @param {TestFile} file
+ * The value of Node's --experimental-test-tag-filter that selects a file's tests of these tiers.
+ * @param {TestFile} file one with tags
  * @param {string[]} tiers
  */
-export function patternOf(file, tiers) {
-  let pattern = '(?!)'
-  for (const { tier, words } of rowsOf(file).reverse()) {
-    const has = `.*${words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}`
-    pattern = tiers.includes(tier) ? `(?:${has}|${pattern})` : `(?!${has})${pattern}`
-  }
-  // Node runs all tests if the pattern matches their root, whose name is <root> or empty.
-  return `^(?!<root>$|$)${pattern}`
+export function filterOf({ tier, tags }, tiers) {
+  const untagged = tiers.includes(tier) ? [`not (${tags.join(' or ')})`] : []
+  return [...tags.filter((tag) => tiers.includes(tag)), ...untagged].join(' or ')
 }

@@ -75,7 +75,7 @@ test('each link of the site leads to a file and a heading', () => {
   assert.deepEqual(dead, [])
 })
 
-test('the page links to the docs, except in the package', { timeout: 120_000 }, async (t) => {
+test('the page links to the docs, except in the package', { timeout: 120_000, tags: ['more'] }, async (t) => {
   const site = await serve({ mounts: { '/some/path/': fromRoot('dist') } })
   defer(t, () => site.close())
   const base = `${site.url}/some/path/`

@@ -48,7 +48,7 @@ async function bothTabs(t, url, from, browser) {
 
 const nothing = () => ({})
 
-test('the package can be served by another origin, as a CDN does', { timeout: 120_000 }, async (t) => {
+test('the package can be served by another origin, as a CDN does', { timeout: 120_000, tags: ['ci'] }, async (t) => {
   const cdn = await site(t, () => ({ 'access-control-allow-origin': '*' }))
   await bothTabs(t, await site(t, nothing), `${cdn}/sdk/index.js`)
 })
@@ -274,7 +274,7 @@ test('the page says why it cannot load in a sandboxed frame', { timeout: 60_000 
   }
 })
 
-test('on a server the package can be imported, and says what is missing there', async () => {
+test('on a server the package can be imported, and says what is missing there', { tags: ['ci'] }, async () => {
   const sdk = await import(new URL('../../dist/sdk/index.js', import.meta.url).href)
   await assert.rejects(sdk.createCluster(), { name: 'TabmqStartError', message: /Web Workers.*Node/ })
   assert.throws(() => sdk.partitionOfKey('ann', 3), {

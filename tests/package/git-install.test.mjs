@@ -61,13 +61,17 @@ async function copyOfCompiled(copy) {
   return copy
 }
 
-test("npm finds the package's name, version and command in the repository's package.json", async () => {
-  const read = async (path) => {
-    const { name, version, bin } = JSON.parse(await readFile(fromRoot(path), 'utf8'))
-    return { name, version, command: join(bin.tabmq) }
-  }
-  assert.deepEqual(await read('package.json'), await read('www/sdk/package.json'))
-})
+test(
+  "npm finds the package's name, version and command in the repository's package.json",
+  { tags: ['ci'] },
+  async () => {
+    const read = async (path) => {
+      const { name, version, bin } = JSON.parse(await readFile(fromRoot(path), 'utf8'))
+      return { name, version, command: join(bin.tabmq) }
+    }
+    assert.deepEqual(await read('package.json'), await read('www/sdk/package.json'))
+  },
+)
 
 test('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
   const { app, url } = await appAndRepository(t)

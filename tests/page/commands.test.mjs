@@ -191,7 +191,7 @@ test('a record reaches kcat and the console producer as it was, whatever is in i
     }
 })
 
-test('the commands for a JSON file send the records that the page sends', async (t) => {
+test('the commands for a JSON file send the records that the page sends', { tags: ['more'] }, async (t) => {
   const folder = await temporaryProfile(t)
   const rows = [{ "a'$b": '"하나"', n: 1 }, { "a'$b": 7 }, { "a'$b": false }, { n: 'a\nb' }, 5].map((row) =>
     JSON.stringify(row),
@@ -333,12 +333,12 @@ async function walk(t, tool, programOf, messages) {
   )
 }
 
-test('the code for kafkajs runs in Node, does what it says, and ends', { timeout: 240_000 }, (t) =>
+test('the code for kafkajs runs in Node, does what it says, and ends', { timeout: 240_000, tags: ['more'] }, (t) =>
   // kafkajs itself loses a header named __proto__.
   walk(t, 'kafkajs', (code) => [process.execPath, ['--input-type=module', '-e', code]], MESSAGES.slice(0, -1)),
 )
 
-test("the commands run with Kafka's own scripts", { timeout: 600_000 }, async (t) => {
+test("the commands run with Kafka's own scripts", { timeout: 600_000, tags: ['tools'] }, async (t) => {
   if (execFileSync(SCRIPT, { encoding: 'utf8', input: '', stdio: 'pipe' }) === 'SKIPPED\n') return t.skip('no Java')
   // A JVM starts much faster with an archive of the classes that an earlier one has loaded.
   const [archive, flags] = [join(await temporaryProfile(t), 'kafka.jsa'), `${BRIEFLY.join(' ')} -Xlog:disable`]

@@ -164,7 +164,7 @@ const brokerReasons = (page) =>
     return Object(globalThis).tabmq.cluster.brokers().map(reasonOf)
   })
 
-test('the Korean page says mistakes and reasons in Korean, also in a second tab', async (t) => {
+test('the Korean page says mistakes and reasons in Korean, also in a second tab', { tags: ['more'] }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const options = { view: 'topics', query: 'demo=off&lang=ko' }
@@ -220,7 +220,7 @@ test('the Korean page says mistakes and reasons in Korean, also in a second tab'
   await becomes(() => brokerReasons(second), ['', '', '응답 멈춤'])
 })
 
-test('codes cross the WebSocket of a cluster in Node, and that of a pipe to Kafka', async (t) => {
+test('codes cross the WebSocket of a cluster in Node, and that of a pipe to Kafka', { tags: ['more'] }, async (t) => {
   const browser = await openChromium(t)
   const pageOf = async (/** @type {{ out: string }} */ printed) => {
     const [, url] = await until('the page is served', () => /^the page is at (.*)$/m.exec(printed.out))
@@ -241,13 +241,17 @@ test('codes cross the WebSocket of a cluster in Node, and that of a pipe to Kafk
   await pageOf((await gateway(t, 'pipe', '--to', address, '--ui')).printed)
 })
 
-test('a language that can not be loaded leaves the page as it is, and the page says so', async (t) => {
-  const browser = await openChromium(t, { errorsAllowed: /^$|Failed to fetch/ })
-  const page = await openPage(browser, await startSite(t), { query: 'demo=off&lang=en&storage=memory' })
-  await page.route('**/js/ko-*.js', (route) => route.abort())
-  await page.selectOption('select[name=lang]', 'ko')
-  await says(page, 'tabmq-toasts', /The texts in 한국어 could not be loaded/)
-  assert.equal(await page.getAttribute('html', 'lang'), 'en')
-  await page.goto(page.url().replace('lang=en', 'lang=ko'))
-  await says(page, 'body', /페이지를 불러오지 못했습니다/)
-})
+test(
+  'a language that can not be loaded leaves the page as it is, and the page says so',
+  { tags: ['more'] },
+  async (t) => {
+    const browser = await openChromium(t, { errorsAllowed: /^$|Failed to fetch/ })
+    const page = await openPage(browser, await startSite(t), { query: 'demo=off&lang=en&storage=memory' })
+    await page.route('**/js/ko-*.js', (route) => route.abort())
+    await page.selectOption('select[name=lang]', 'ko')
+    await says(page, 'tabmq-toasts', /The texts in 한국어 could not be loaded/)
+    assert.equal(await page.getAttribute('html', 'lang'), 'en')
+    await page.goto(page.url().replace('lang=en', 'lang=ko'))
+    await says(page, 'body', /페이지를 불러오지 못했습니다/)
+  },
+)

@@ -80,7 +80,7 @@ test('a first visitor sends a message with one Enter, and gets to a killed leade
   assert.deepEqual(seen, [5, '#/play/greetings', true])
 })
 
-test('the first visit can be gone as it is written', { timeout: 280_000 }, async (t) => {
+test('the first visit can be gone as it is written', { timeout: 280_000, tags: ['more'] }, async (t) => {
   const page = await (await openChromium(t, { options: MOTION })).open(`${(await startSite(t)).url}/?lang=en`)
   await ready(page)
   const press = (name) => page.locator('button, summary').getByText(name).first().click()

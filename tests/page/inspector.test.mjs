@@ -7,7 +7,7 @@ import { certificate } from '../support/certificates.mjs'
 import { open } from '../support/node.mjs'
 import { picture, ready, says } from '../support/page.mjs'
 
-test("an administrator's browser gets the queues over TLS, and again after a reload", async (t) => {
+test("an administrator's browser gets the queues over TLS, and again after a reload", { tags: ['ci'] }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const { cert, key } = await certificate(t)
   const options = { managementPort: 0, definitions: DEFINITIONS, users: { ann: 'secret' }, tls: { cert, key } }

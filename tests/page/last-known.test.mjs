@@ -50,7 +50,7 @@ function clusterOf({ voters, brokers = voters }) {
   return { sources, source, tell, worker, cut: (from, to) => cuts.add(`${from}>${to}`), now: () => at }
 }
 
-test('a quorum says how many more voters it can lose, and from when on it has no majority', () => {
+test('a quorum says how many more voters it can lose, and from when on it has no majority', { tags: ['ci'] }, () => {
   const { sources, worker, now } = clusterOf({ voters: 3 })
   assert.equal(sources.quorum().spare, 1)
   assert.equal(sources.controller(), null)
@@ -74,49 +74,57 @@ test('a quorum says how many more voters it can lose, and from when on it has no
   assert.equal(observed.sources.controller()?.why, 'majority')
 })
 
-test('a controller that is cut off from the other voters is none, though it runs; the others are a majority', () => {
-  const { sources, cut, tell } = clusterOf({ voters: 3 })
-  for (const other of [2, 3]) cut(1, other)
-  tell({ type: 'linkChanged', broker: 1, to: 2, cut: true, delayMs: 0, lossRatio: 0 })
-  assert.deepEqual([sources.quorum().controller, sources.quorum().spare], [null, 0])
-  assert.equal(sources.controller()?.why, 'electing')
-  cut(3, 2)
-  tell({ type: 'linkChanged', broker: 3, to: 2, cut: true, delayMs: 0, lossRatio: 0 })
-  assert.equal(sources.controller()?.why, 'majority')
-})
+test(
+  'a controller that is cut off from the other voters is none, though it runs; the others are a majority',
+  { tags: ['ci'] },
+  () => {
+    const { sources, cut, tell } = clusterOf({ voters: 3 })
+    for (const other of [2, 3]) cut(1, other)
+    tell({ type: 'linkChanged', broker: 1, to: 2, cut: true, delayMs: 0, lossRatio: 0 })
+    assert.deepEqual([sources.quorum().controller, sources.quorum().spare], [null, 0])
+    assert.equal(sources.controller()?.why, 'electing')
+    cut(3, 2)
+    tell({ type: 'linkChanged', broker: 3, to: 2, cut: true, delayMs: 0, lossRatio: 0 })
+    assert.equal(sources.controller()?.why, 'majority')
+  },
+)
 
-test('a partition is led by no broker that is down, and none of its replicas there is in sync', () => {
-  const { sources, source, tell, worker, now } = clusterOf({ voters: 3 })
-  const partition = (topic, leader) =>
-    tell({
-      type: 'partitionChanged',
-      broker: 1,
-      topic,
-      partition: 0,
-      leader,
-      leaderEpoch: 1,
-      partitionEpoch: 1,
-      replicas: [1, 2, 3],
-      isr: [1, 2, 3],
-      adding: [],
-      removing: [],
-      elr: [],
-    })
-  partition('orders', 2)
-  partition('__consumer_offsets', 3)
-  worker(2, 'crashed')
-  const [orders] = sources.partitions('orders')
-  assert.deepEqual([orders.leader, orders.ledBy, orders.isr], [null, 2, [1, 3]])
-  assert.deepEqual(orders.silence, { since: now(), why: 'leader', params: { id: 2 } })
-  assert.equal(sources.coordinator('billing'), null)
-  worker(3, 'crashed')
-  assert.deepEqual(sources.coordinator('billing'), { since: now(), why: 'coordinator', params: { id: 3 } })
-  worker(2, 'running')
-  assert.equal(sources.partitions('orders')[0].silence, null)
-  source.role = 'waiting'
-  tell({ type: 'ownerGone', broker: null, reason: 'closed' })
-  assert.equal(sources.partitions('orders')[0].silence?.why, 'owner')
-})
+test(
+  'a partition is led by no broker that is down, and none of its replicas there is in sync',
+  { tags: ['ci'] },
+  () => {
+    const { sources, source, tell, worker, now } = clusterOf({ voters: 3 })
+    const partition = (topic, leader) =>
+      tell({
+        type: 'partitionChanged',
+        broker: 1,
+        topic,
+        partition: 0,
+        leader,
+        leaderEpoch: 1,
+        partitionEpoch: 1,
+        replicas: [1, 2, 3],
+        isr: [1, 2, 3],
+        adding: [],
+        removing: [],
+        elr: [],
+      })
+    partition('orders', 2)
+    partition('__consumer_offsets', 3)
+    worker(2, 'crashed')
+    const [orders] = sources.partitions('orders')
+    assert.deepEqual([orders.leader, orders.ledBy, orders.isr], [null, 2, [1, 3]])
+    assert.deepEqual(orders.silence, { since: now(), why: 'leader', params: { id: 2 } })
+    assert.equal(sources.coordinator('billing'), null)
+    worker(3, 'crashed')
+    assert.deepEqual(sources.coordinator('billing'), { since: now(), why: 'coordinator', params: { id: 3 } })
+    worker(2, 'running')
+    assert.equal(sources.partitions('orders')[0].silence, null)
+    source.role = 'waiting'
+    tell({ type: 'ownerGone', broker: null, reason: 'closed' })
+    assert.equal(sources.partitions('orders')[0].silence?.why, 'owner')
+  },
+)
 
 /**
  * The actual state, from the brokers' workers.

@@ -58,7 +58,7 @@ test('a first visit makes at most 30 requests, and the HTML starts those for the
 })
 
 for (const [name, open] of Object.entries({ Firefox: openFirefox, WebKit: openWebKit })) {
-  test(`${name} downloads the preloaded engine once`, async (t) => {
+  test(`${name} downloads the preloaded engine once`, { tags: ['tools'] }, async (t) => {
     const { site, requests } = await watchSite(t)
     const browser = await open(t)
     if (!browser) return

@@ -14,7 +14,9 @@ const topic = 'orders'
 test('the page shows and changes a cluster in Node, and marks its figures when the pipe ends', async (t) =>
   checkPage(t, await open(t)))
 
-test('the page shows and changes Apache Kafka, and marks its figures when the pipe ends', (t) => checkPage(t))
+test('the page shows and changes Apache Kafka, and marks its figures when the pipe ends', { tags: ['release'] }, (t) =>
+  checkPage(t),
+)
 
 /** Without a cluster, it starts Apache Kafka. */
 async function checkPage(t, cluster) {

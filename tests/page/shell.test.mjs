@@ -106,7 +106,7 @@ test('a source without queues has no broker switch, whatever was chosen before',
   await goTo(page, 'play')
 })
 
-test('no file of the page asks which kind of source it has', async () => {
+test('no file of the page asks which kind of source it has', { tags: ['ci'] }, async () => {
   const files = (await readdir(fromRoot('www/js'), { recursive: true })).filter((name) => /\.[jt]s$/.test(name))
   const asking = []
   for (const file of files) {

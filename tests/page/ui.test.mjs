@@ -135,7 +135,7 @@ test("the page has the compatibility level of a compose file's registry", async 
   await until('it shows the level', async () => (await page.inputValue('[name=level]')) === 'FULL')
 })
 
-test('a page without the token gets nothing from the cluster', async (t) => {
+test('a page without the token gets nothing from the cluster', { tags: ['ci'] }, async (t) => {
   const { printed } = tabmq(t, '--port', '0', '--ui')
   await until('the command is ready', () => /^ready$/m.test(printed.out))
   const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []

@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib'
 import { DATABASE_VERSION } from '../../www/sdk/base/versions.js'
 import { formatsOf } from './formats.mjs'
 import { ANY_ACL, AUTHORIZER, acl } from '../support/acls.mjs'
-import { RELEASES, inTab, largeJobOf, since, startRelease, storedBy } from '../support/releases.mjs'
+import { RELEASES, ageOf, inTab, largeJobOf, since, startRelease, storedBy } from '../support/releases.mjs'
 import { RAN } from './pages/jobs.js'
 import { LARGE_RAN } from './pages/large-job.js'
 import { ENGINES, fromRoot, openChromium } from '../support/browser.mjs'
@@ -32,7 +32,7 @@ for (const commit of RELEASES)
   for (const engine of commit === RELEASES.at(-1) ? ENGINES : /** @type {const} */ (['LevelDB'])) {
     test(
       `a cluster of ${commit} opens whole, has every feature, and is then refused by older versions (${engine})`,
-      LONG,
+      { ...LONG, tags: ageOf(commit) > 1 ? ['more'] : ageOf(commit) === 0 && engine === 'LevelDB' ? ['quick'] : [] },
       async (t) => {
         const { contents, jobs, databases } = await storedBy(commit)
         // The queue server's own id.
@@ -134,40 +134,44 @@ test('a cluster of a later version, or with a damaged catalog, is refused and st
   await picture(shown, 'newer-version.png')
 })
 
-test("the page asks before it upgrades an app's cluster, and then deletes nothing in it", LONG, async (t) => {
-  const { contents, databases } = await storedBy('d79f899')
-  const { site, browser, page } = await withDatabases(t, databases)
-  const visit = await openPage(browser, site, { query: 'lang=en&name=shop', view: 'topics' })
-  await says(visit, '[data-failure=older]', /Another program created shop/)
-  assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
-  await picture(visit, 'older-version.png')
-  await visit.click('[data-do=upgrade]')
-  await says(visit, '[data-note=settings]', /retention and compaction are off/)
-  await picture(visit, 'no-settings.png')
-  const configOf = (tab, name) =>
-    tab.evaluate(async (name) => {
-      const resources = [{ type: 4, name: '1', configNames: [name] }]
-      return (await globalThis.tabmq.admin.describeConfigs({ resources })).resources[0].configEntries[0].configValue
-    }, name)
-  assert.equal(await configOf(visit, 'log.retention.check.interval.ms'), String(Number.MAX_SAFE_INTEGER))
-  assert.equal(await configOf(visit, 'log.cleaner.enable'), 'false')
+test(
+  "the page asks before it upgrades an app's cluster, and then deletes nothing in it",
+  { ...LONG, tags: ['more'] },
+  async (t) => {
+    const { contents, databases } = await storedBy('d79f899')
+    const { site, browser, page } = await withDatabases(t, databases)
+    const visit = await openPage(browser, site, { query: 'lang=en&name=shop', view: 'topics' })
+    await says(visit, '[data-failure=older]', /Another program created shop/)
+    assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
+    await picture(visit, 'older-version.png')
+    await visit.click('[data-do=upgrade]')
+    await says(visit, '[data-note=settings]', /retention and compaction are off/)
+    await picture(visit, 'no-settings.png')
+    const configOf = (tab, name) =>
+      tab.evaluate(async (name) => {
+        const resources = [{ type: 4, name: '1', configNames: [name] }]
+        return (await globalThis.tabmq.admin.describeConfigs({ resources })).resources[0].configEntries[0].configValue
+      }, name)
+    assert.equal(await configOf(visit, 'log.retention.check.interval.ms'), String(Number.MAX_SAFE_INTEGER))
+    assert.equal(await configOf(visit, 'log.cleaner.enable'), 'false')
 
-  // The app brings its settings, and so it takes the brokers.
-  assert.equal(await inTab(page, 'shop', 'open'), 'owner')
-  await visit.waitForFunction(() => globalThis.tabmq.cluster.settings?.config['log.retention.ms'] === '-1')
-  await visit.close()
-  assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
-  await page.reload()
+    // The app brings its settings, and so it takes the brokers.
+    assert.equal(await inTab(page, 'shop', 'open'), 'owner')
+    await visit.waitForFunction(() => globalThis.tabmq.cluster.settings?.config['log.retention.ms'] === '-1')
+    await visit.close()
+    assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
+    await page.reload()
 
-  await inTab(page, 'dump', 'load', databases)
-  const again = await openPage(browser, site, { query: 'lang=en&name=shop' })
-  await again.click('[data-do=upgrade]')
-  await again.click('[data-do=adopt]')
-  await again.click('dialog button.danger')
-  await again.waitForFunction(() => globalThis.tabmq?.cluster.settings?.profile === 'lab')
-  assert.equal(await again.locator('[data-note=settings]').count(), 0)
-  assert.equal(await configOf(again, 'log.cleaner.enable'), 'true')
-})
+    await inTab(page, 'dump', 'load', databases)
+    const again = await openPage(browser, site, { query: 'lang=en&name=shop' })
+    await again.click('[data-do=upgrade]')
+    await again.click('[data-do=adopt]')
+    await again.click('dialog button.danger')
+    await again.waitForFunction(() => globalThis.tabmq?.cluster.settings?.profile === 'lab')
+    assert.equal(await again.locator('[data-note=settings]').count(), 0)
+    assert.equal(await configOf(again, 'log.cleaner.enable'), 'true')
+  },
+)
 
 test('a frozen tab that blocks the upgrade is named as the cause, and its data stays as it is', LONG, async (t) => {
   const { contents, databases } = await storedBy(OLDER_RELEASE)

@@ -174,7 +174,7 @@ test("other programs get a proxy with a scheme, and the user's exceptions with t
   assert.deepEqual(adjusted({ HTTPS_PROXY: '' }), { HTTPS_PROXY: '' })
 })
 
-test("the wasm tests reach the browser's driver without the proxy", async (t) => {
+test("the wasm tests reach the browser's driver without the proxy", { tags: ['tools'] }, async (t) => {
   const proxy = await startProxy(t)
   await rust()
   const profile = process.env.TABMQ_TEST_PROFILE || 'quick'

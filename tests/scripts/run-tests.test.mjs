@@ -62,33 +62,28 @@ async function hanging(t) {
   return { source, started, gone: started.then(([socket]) => once(socket.resume(), 'close')) }
 }
 
-test('each test runs in its own tier, and only a real skip is listed', async (t) => {
-  const noted = (title) =>
-    `test('${title}', (t) => t.test('part', () => fs.appendFileSync(here('ran'), '${title};')))\n`
+test('each test runs in its own tier, and only a real skip is listed', { tags: ['ci'] }, async (t) => {
+  const noted = ([title, tags]) =>
+    `test('${title}', { tags: ${tags} }, (t) => t.test('part', () => fs.appendFileSync(here('ran'), '${title};')))\n`
+  const tests = { other: '[]', main: "['quick']", firefox: "!fs ? [] : ['tools']", computed: "['rel' + 'ease']" }
   const { run, read, path } = await prepare(
     t,
     {
-      mixed: PLAIN + FS + ['other', 'main (1)', 'main (1) in Firefox', 'main 1'].map(noted).join(''),
+      mixed: PLAIN + FS + Object.entries(tests).map(noted).join(''),
       plain: `${PLAIN}test('needs #1', (t) => t.skip('no Java'))\ntest('talks', () => console.log('chatter'))`,
     },
-    [
-      '# A comment',
-      'more mixed.test.mjs',
-      '  tools "Firefox"',
-      '\tquick\t"main (1)"  # a "reason"',
-      'quick plain.test.mjs',
-    ],
+    ['# A comment', '\tmore\tmixed.test.mjs  # a reason', 'quick plain.test.mjs'],
   )
   const quick = await run('quick').ended
   assert.equal(quick.code, 0, quick.printed)
-  assert.equal(await read('ran'), 'main (1);')
+  assert.equal(await read('ran'), 'main;')
   assert.match(quick.printed, /^ok +[\d.]+ s {2}mixed.test.mjs \([12]\/2\)$/m)
   assert.deepEqual(quick.printed.match(/^skipped.*/gm), ['skipped: plain.test.mjs: needs #1 (no Java)'])
   assert.doesNotMatch(quick.printed, /chatter/)
 
   const more = await run('more').ended
   assert.match(more.printed, /^1 of 1 files passed/m)
-  assert.equal(await read('ran'), 'main (1);other;main 1;')
+  assert.equal(await read('ran'), 'main;other;computed;')
 
   await writeFile(path('skips'), 'earlier\n')
   assert.doesNotMatch((await run('quick', { TABMQ_SKIPS: path('skips') }).ended).printed, /skipped/)
@@ -96,7 +91,7 @@ test('each test runs in its own tier, and only a real skip is listed', async (t)
 
   await rm(path('ran'))
   assert.match((await run('quick tools mixed.test.mjs').ended).printed, /^1 of 1 files passed/m)
-  assert.equal(await read('ran'), 'main (1);main (1) in Firefox;')
+  assert.equal(await read('ran'), 'main;firefox;')
 })
 
 test('a file without a row has the tier of the nearest folder that has one', async (t) => {
@@ -123,29 +118,34 @@ test('a todo is listed as a skip', async (t) => {
   assert.match((await run('quick').ended).printed, /^skipped: later.test.mjs: fails \(a bug\)$/m)
 })
 
-test('a row that selects no test fails the run', async (t) => {
-  const files = { empty: PLAIN, renamed: `${PLAIN}test('new name', () => {})` }
-  const { run } = await prepare(t, files, ['quick empty.test.mjs', 'quick renamed.test.mjs', 'quick "old name"'])
+test('a file without a test of its tier fails the run', { tags: ['ci'] }, async (t) => {
+  const other = 'more'
+  const tagged = `${PLAIN}test('later', { tags: ['${other}'] }, () => {})`
+  const { run } = await prepare(t, { empty: PLAIN, tagged })
   const { code, printed } = await run('quick').ended
   assert.equal(code, 1)
-  assert.match(printed, /^no test belongs to the schedule's row quick FILE: empty.test.mjs$/m)
-  assert.match(printed, /^no test belongs to the schedule's row quick "old name": renamed.test.mjs$/m)
+  assert.match(printed, /^no test belongs to quick: empty.test.mjs$/m)
+  assert.match(printed, /^no test belongs to quick: tagged.test.mjs$/m)
 })
 
-test('a file that fails beside others fails the run, even if it would pass a second time', async (t) => {
-  const { run } = await prepare(t, {
-    other: PASSES,
-    flaky: `${PLAIN}${FS}test('flaky', () => {
+test(
+  'a file that fails beside others fails the run, even if it would pass a second time',
+  { tags: ['ci'] },
+  async (t) => {
+    const { run } = await prepare(t, {
+      other: PASSES,
+      flaky: `${PLAIN}${FS}test('flaky', () => {
       if (fs.existsSync(here('tried'))) return
       fs.writeFileSync(here('tried'), '')
       throw new Error('the first time')
     })`,
-  })
-  const { code, printed } = await run('quick').ended
-  assert.equal(code, 1)
-  assert.match(printed, /the first time/)
-  assert.match(printed, /^failed: flaky.test.mjs\n1 of 2 files passed.*\ntests: 1 passed; 1 failed$/m)
-})
+    })
+    const { code, printed } = await run('quick').ended
+    assert.equal(code, 1)
+    assert.match(printed, /the first time/)
+    assert.match(printed, /^failed: flaky.test.mjs\n1 of 2 files passed.*\ntests: 1 passed; 1 failed$/m)
+  },
+)
 
 test('a file that runs alone begins after the others', async (t) => {
   const files = { alone: `${PLAIN}test('fails', () => { throw new Error('no') })`, other: PASSES }
@@ -211,11 +211,10 @@ test('a wrong tier, setting, place or row gets a sentence', async (t) => {
     '# No row': /schedule.txt: no row gives a tier to plain.test.mjs or its folder/,
     'quick ./\nci ./': /schedule.txt:2: \.\/ has a row already/,
     'quick ./ slow': /schedule.txt:1: expected TIER FOLDER/,
-    'quick plain.test.mjs\nci ./\nci "a title"': /schedule.txt:3: the words of a title must follow their file/,
     'quick plain.test.mjs\nci plain.test.mjs': /schedule.txt:2: plain.test.mjs has a row already/,
     'never plain.test.mjs': /schedule.txt:1: the tier must be one of/,
     'quick plain.test.mjs lonely': /schedule.txt:1: expected TIER FOLDER/,
-    'quick "a title"': /schedule.txt:1: the words of a title must follow their file/,
+    'quick "a title"': /schedule.txt:1: expected TIER FOLDER/,
   })) {
     await writeFile(path('schedule.txt'), rows)
     await refused(words, 'quick')

@@ -61,13 +61,13 @@ async function cloneIn(home, name, variables) {
   }
 }
 
-for (const { setting, config = '', variable } of [
-  { setting: 'target-dir in a config file', config: 'target-dir = "builds"' },
+for (const { setting, config = '', variable, tags = [] } of [
+  { setting: 'target-dir in a config file', config: 'target-dir = "builds"', tags: ['ci'] },
   { setting: 'build-dir', config: 'target-dir = "finished"\nbuild-dir = "builds"' },
   { setting: 'CARGO_TARGET_DIR', variable: 'CARGO_TARGET_DIR' },
   { setting: 'CARGO_BUILD_TARGET_DIR', variable: 'CARGO_BUILD_TARGET_DIR' },
 ])
-  test(`with ${setting}, each clone builds and cleans only its own files`, { skip }, async (t) => {
+  test(`with ${setting}, each clone builds and cleans only its own files`, { skip, tags }, async (t) => {
     const home = await mkdtemp(join(tmpdir(), 'tabmq 홍길동-'))
     defer(t, () => rm(home, { recursive: true }))
     const shared = join(home, 'builds')

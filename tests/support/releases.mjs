@@ -21,6 +21,12 @@ export const RELEASES = [
  */
 export const since = (commit) => RELEASES.slice(RELEASES.indexOf(commit))
 
+/**
+ * How many releases have followed this one.
+ * @param {string} commit
+ */
+export const ageOf = (commit) => since(commit).length - 1
+
 export const databasesOf = (commit) => new URL(`../releases/${commit}/databases.json.gz`, import.meta.url)
 
 /** `{ contents, jobs, databases }`, as make-databases.mjs has kept them. */

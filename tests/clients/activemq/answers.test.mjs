@@ -14,13 +14,19 @@ async function check(t, protocol, answers) {
 test("tabmq gives ActiveMQ's answers over STOMP", async (t) => check(t, 'stomp', await runStomp(await startTabmq(t))))
 
 for (const [client, release] of Object.entries({ client: '6', 'client-5': '5.18' }))
-  test(`tabmq gives ActiveMQ's answers to activemq-client ${release}`, { skip: lacksJava() }, async (t) =>
-    check(t, 'jms', await runJms(await startTabmq(t), client)),
+  test(
+    `tabmq gives ActiveMQ's answers to activemq-client ${release}`,
+    { skip: lacksJava(), tags: ['tools'] },
+    async (t) => check(t, 'jms', await runJms(await startTabmq(t), client)),
   )
 
-test("selectors agree with ActiveMQ's parser on random expressions and messages", { skip: lacksJava() }, async (t) => {
-  const { openwireUrl, stompUrl } = await startTabmq(t)
-  const [seed, count] = (process.env.SELECTORS ?? '1,1500').split(',')
-  const program = await java('client', 'Selectors.java', [openwireUrl, new URL(stompUrl).port, seed, count])
-  assert.match(await program.output(), /^compared: \d{3,} refusals, \d{4,} matches, \d{4,} others\n$/)
-})
+test(
+  "selectors agree with ActiveMQ's parser on random expressions and messages",
+  { skip: lacksJava(), tags: ['tools'] },
+  async (t) => {
+    const { openwireUrl, stompUrl } = await startTabmq(t)
+    const [seed, count] = (process.env.SELECTORS ?? '1,1500').split(',')
+    const program = await java('client', 'Selectors.java', [openwireUrl, new URL(stompUrl).port, seed, count])
+    assert.match(await program.output(), /^compared: \d{3,} refusals, \d{4,} matches, \d{4,} others\n$/)
+  },
+)

@@ -217,7 +217,7 @@ test('a message keeps its body, fields and properties between STOMP, AMQP and Ka
   })
 })
 
-test('the same between JMS and each of them', WITH_JAVA, async (t) => {
+test('the same between JMS and each of them', { ...WITH_JAVA, tags: ['tools'] }, async (t) => {
   const parties = await partiesOf(t, true)
   for (const other of ['stomp', 'amqp', 'kafka']) {
     await pass(t, parties, 'jms', other)

@@ -6,7 +6,7 @@ import '../../support/kafkajs/build.mjs'
 
 test(
   "kafkajs and the package's own consumer are members of one group, each with its defaults",
-  { timeout: 120_000 },
+  { timeout: 120_000, tags: ['quick'] },
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)

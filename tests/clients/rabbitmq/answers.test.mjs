@@ -19,5 +19,5 @@ async function compare(t, names) {
 
 const OTHERS = Object.keys(CASES).filter((name) => !(name in routing))
 
-test("tabmq gives RabbitMQ's answers about routing", (t) => compare(t, Object.keys(routing)))
+test("tabmq gives RabbitMQ's answers about routing", { tags: ['quick'] }, (t) => compare(t, Object.keys(routing)))
 test("tabmq gives RabbitMQ's other answers", (t) => compare(t, OTHERS))

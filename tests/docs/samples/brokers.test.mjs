@@ -79,31 +79,35 @@ test('the sample for AMQP 1.0 sends and receives', LIMIT, async (t) => {
   await until('the message is printed', () => printed.includes('a desk'))
 })
 
-test('the Kafka samples process good records, and keep bad ones as dead letters', LIMIT, async (t) => {
-  const kafka = (await open(t, ONE_BROKER)).kafka()
-  const send = (topic, ...values) => kafka.producer().send({ topic, messages: values.map((value) => ({ value })) })
-  const handled = []
+test(
+  'the Kafka samples process good records, and keep bad ones as dead letters',
+  { ...LIMIT, tags: ['more'] },
+  async (t) => {
+    const kafka = (await open(t, ONE_BROKER)).kafka()
+    const send = (topic, ...values) => kafka.producer().send({ topic, messages: values.map((value) => ({ value })) })
+    const handled = []
 
-  await send('orders', 'two apples', '{"apples":3}')
-  await run(t, sampleWith(KAFKA, 'bill('), { kafka, bill: (apples) => handled.push(apples) })
-  await until('the order is billed', () => handled.includes(3))
-  assert.equal(await firstValueOf(kafka, 'dlq.orders'), 'two apples')
+    await send('orders', 'two apples', '{"apples":3}')
+    await run(t, sampleWith(KAFKA, 'bill('), { kafka, bill: (apples) => handled.push(apples) })
+    await until('the order is billed', () => handled.includes(3))
+    assert.equal(await firstValueOf(kafka, 'dlq.orders'), 'two apples')
 
-  await run(t, sampleWith(KAFKA, 'sendOffsets'), { kafka, invoiceFor: (value) => `for ${value.text()}` })
-  assert.equal(await firstValueOf(kafka, 'invoices'), 'for two apples')
+    await run(t, sampleWith(KAFKA, 'sendOffsets'), { kafka, invoiceFor: (value) => `for ${value.text()}` })
+    assert.equal(await firstValueOf(kafka, 'invoices'), 'for two apples')
 
-  await run(t, sampleWith(KAFKA, 'dlq.images'), { kafka })
-  await send('images', 'cat.png', 'notes.txt')
-  await run(t, sampleWith(KAFKA, 'shareConsumer'), {
-    kafka,
-    isImage: (value) => value.text().endsWith('.png'),
-    resize: (value) => handled.push(value.text()),
-  })
-  await until('the image is resized', () => handled.includes('cat.png'))
-  assert.equal(await firstValueOf(kafka, 'dlq.images'), 'notes.txt')
-})
+    await run(t, sampleWith(KAFKA, 'dlq.images'), { kafka })
+    await send('images', 'cat.png', 'notes.txt')
+    await run(t, sampleWith(KAFKA, 'shareConsumer'), {
+      kafka,
+      isImage: (value) => value.text().endsWith('.png'),
+      resize: (value) => handled.push(value.text()),
+    })
+    await until('the image is resized', () => handled.includes('cat.png'))
+    assert.equal(await firstValueOf(kafka, 'dlq.images'), 'notes.txt')
+  },
+)
 
-test('the queue samples warn, read a topic, shovel and block a publisher', LIMIT, async (t) => {
+test('the queue samples warn, read a topic, shovel and block a publisher', { ...LIMIT, tags: ['more'] }, async (t) => {
   const cluster = await open(t, ONE_BROKER)
   const warnings = warningsOf(t)
   const queues = await openQueues(cluster)
@@ -157,7 +161,7 @@ test("the sample for ActiveMQ's ports opens all three", LIMIT, async (t) => {
   assert.equal(urls.match(/:\/\//g).length, 3)
 })
 
-test('the AMQP clients send and receive in a page', LIMIT, async (t) => {
+test('the AMQP clients send and receive in a page', { ...LIMIT, tags: ['more'] }, async (t) => {
   const samples = ['openQueues', 'useQueues', 'websocket_connect'].map((text) => sampleWith(RABBITMQ, text))
   const { outputFiles } = await build({
     stdin: { contents: samples.join(''), resolveDir: ROOT },
@@ -174,7 +178,7 @@ test('the AMQP clients send and receive in a page', LIMIT, async (t) => {
     await until(`${body} is printed`, () => printed.some((line) => line.endsWith(body)))
 })
 
-test('both STOMP dialects send and receive in a page', LIMIT, async (t) => {
+test('both STOMP dialects send and receive in a page', { ...LIMIT, tags: ['more'] }, async (t) => {
   const { printed } = await runInPage(t, samplesOf(STOMP)[0] + sampleWith(STOMP, 'stompDialect'))
   await until('both messages are printed', () => printed.includes('a lamp') && printed.includes('hello'))
 })

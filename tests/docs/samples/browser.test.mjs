@@ -60,41 +60,49 @@ const prints = (printed, line) =>
     () => printed.includes(line),
   )
 
-test('the samples of the READMEs, the quick start and jobs pass strict TypeScript', LIMIT, async (t) => {
-  const samples = [...samplesOf('README.md'), ...samplesOf('www/sdk/README.md')]
-  samples.push(samplesOf(QUICK_START).join(''), samplesOf(SYNC).join(''))
-  assert.equal(samples.length, 6)
-  // The last sample configures a plugin. tests/package/bundlers/react.test.mjs checks the React recipe.
-  const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
-  for (const code of [add + progress + retry + lend, worker])
-    samples.push(code.replaceAll('openJobs(', 'openJobs<{ album?: number; file: File }>('))
-  const files = Object.fromEntries(samples.map((code, index) => [`sample-${index}.ts`, code]))
-  files['user.d.ts'] = 'declare const user: { id: string }'
-  const paths = {
-    tabmq: [fromRoot('www/sdk/index.d.ts')],
-    'tabmq/jobs': [fromRoot('www/sdk/jobs.d.ts')],
-    'tabmq/stomp': [fromRoot('www/sdk/amqp.d.ts')],
-    '@stomp/stompjs': [fromRoot('node_modules/@stomp/stompjs/esm6/index.d.ts')],
-  }
-  const config = {
-    extends: fromRoot('tests/package/types/tsconfig.json'),
-    compilerOptions: { paths, skipLibCheck: true },
-    files: Object.keys(files),
-  }
-  const folder = await folderWith(t, { ...files, 'tsconfig.json': JSON.stringify(config) })
-  const tsc = spawnSync(fromRoot('node_modules/.bin/tsc'), ['--project', folder], { encoding: 'utf8' })
-  assert.equal(tsc.status, 0, tsc.error ?? tsc.stdout + tsc.stderr)
-})
+test(
+  'the samples of the READMEs, the quick start and jobs pass strict TypeScript',
+  { ...LIMIT, tags: ['ci'] },
+  async (t) => {
+    const samples = [...samplesOf('README.md'), ...samplesOf('www/sdk/README.md')]
+    samples.push(samplesOf(QUICK_START).join(''), samplesOf(SYNC).join(''))
+    assert.equal(samples.length, 6)
+    // The last sample configures a plugin. tests/package/bundlers/react.test.mjs checks the React recipe.
+    const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
+    for (const code of [add + progress + retry + lend, worker])
+      samples.push(code.replaceAll('openJobs(', 'openJobs<{ album?: number; file: File }>('))
+    const files = Object.fromEntries(samples.map((code, index) => [`sample-${index}.ts`, code]))
+    files['user.d.ts'] = 'declare const user: { id: string }'
+    const paths = {
+      tabmq: [fromRoot('www/sdk/index.d.ts')],
+      'tabmq/jobs': [fromRoot('www/sdk/jobs.d.ts')],
+      'tabmq/stomp': [fromRoot('www/sdk/amqp.d.ts')],
+      '@stomp/stompjs': [fromRoot('node_modules/@stomp/stompjs/esm6/index.d.ts')],
+    }
+    const config = {
+      extends: fromRoot('tests/package/types/tsconfig.json'),
+      compilerOptions: { paths, skipLibCheck: true },
+      files: Object.keys(files),
+    }
+    const folder = await folderWith(t, { ...files, 'tsconfig.json': JSON.stringify(config) })
+    const tsc = spawnSync(fromRoot('node_modules/.bin/tsc'), ['--project', folder], { encoding: 'utf8' })
+    assert.equal(tsc.status, 0, tsc.error ?? tsc.stdout + tsc.stderr)
+  },
+)
 
 // tests/package/package.test.mjs runs the README's sample for Node.
-test("the README's consumer gets its record, and the quick start's queue and clean-up work", LIMIT, async (t) => {
-  const [, queue, cleanUp] = samplesOf(QUICK_START)
-  const end = `globalThis.end = async () => { await client.deactivate()\n${cleanUp}return cluster.role }`
-  const { page, printed } = await runInPage(t, samplesOf('README.md')[0] + queue + end)
-  await prints(printed, 'two apples')
-  await prints(printed, 'Welcome, Ann')
-  assert.equal(await page.evaluate(() => globalThis.end()), 'closed')
-})
+test(
+  "the README's consumer gets its record, and the quick start's queue and clean-up work",
+  { ...LIMIT, tags: ['ci'] },
+  async (t) => {
+    const [, queue, cleanUp] = samplesOf(QUICK_START)
+    const end = `globalThis.end = async () => { await client.deactivate()\n${cleanUp}return cluster.role }`
+    const { page, printed } = await runInPage(t, samplesOf('README.md')[0] + queue + end)
+    await prints(printed, 'two apples')
+    await prints(printed, 'Welcome, Ann')
+    assert.equal(await page.evaluate(() => globalThis.end()), 'closed')
+  },
+)
 
 test("the consumer of the package's README gets its record", LIMIT, async (t) => {
   const { printed } = await runInPage(t, samplesOf('www/sdk/README.md')[0])

@@ -11,7 +11,7 @@ const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 2)
 for (const engine of ENGINES)
   test(
     `after kill -9 of the whole browser each confirmed message is there, once and in order (${engine}, ${ROUNDS} rounds)`,
-    { timeout: 60_000 + ROUNDS * 60_000 },
+    { timeout: 60_000 + ROUNDS * 60_000, tags: engine === 'LevelDB' ? ['more'] : [] },
     async (t) => {
       const site = await startShopSite(t)
       const profile = await temporaryProfile(t)
@@ -37,34 +37,38 @@ for (const engine of ENGINES)
     },
   )
 
-test('a full disk blocks publishers, until consumers have emptied the queue', { timeout: 300_000 }, async (t) => {
-  const site = await startShopSite(t)
-  const browser = await openWholeChromium(t)
-  const tab = await openTab(browser, site)
-  const devtools = await browser.context.newCDPSession(tab.page)
-  // With 35 MB the reserve takes half, and little more than the room that brokers want beside it is left.
-  // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
-  await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 35_000_000 })
-  await tab.openAll()
-  // It stays, at the start of the journal.
-  await tab.publish(['old'])
-  await tab.hold()
-  const count = 80
-  await tab.publishLarge(count)
-  const slowly = { timeoutMs: 120_000 }
-  await until('the disk is full', async () => (await tab.status()).state === 'blocked', slowly)
-  // A client hears of it at its next publish, and the first one waits for a confirm.
-  await tab.connect()
-  await tab.publishNowhere()
-  await until('the publisher is blocked', async () => (await tab.status()).isBlocked)
-  const { reason, confirmed } = await tab.status()
-  assert.equal(reason, 'diskFull')
-  assert.ok(confirmed < count)
+test(
+  'a full disk blocks publishers, until consumers have emptied the queue',
+  { timeout: 300_000, tags: ['more'] },
+  async (t) => {
+    const site = await startShopSite(t)
+    const browser = await openWholeChromium(t)
+    const tab = await openTab(browser, site)
+    const devtools = await browser.context.newCDPSession(tab.page)
+    // With 35 MB the reserve takes half, and little more than the room that brokers want beside it is left.
+    // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
+    await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 35_000_000 })
+    await tab.openAll()
+    // It stays, at the start of the journal.
+    await tab.publish(['old'])
+    await tab.hold()
+    const count = 80
+    await tab.publishLarge(count)
+    const slowly = { timeoutMs: 120_000 }
+    await until('the disk is full', async () => (await tab.status()).state === 'blocked', slowly)
+    // A client hears of it at its next publish, and the first one waits for a confirm.
+    await tab.connect()
+    await tab.publishNowhere()
+    await until('the publisher is blocked', async () => (await tab.status()).isBlocked)
+    const { reason, confirmed } = await tab.status()
+    assert.equal(reason, 'diskFull')
+    assert.ok(confirmed < count)
 
-  const found = []
-  await until('all are confirmed and consumed', async () => found.push(...(await tab.drain(true))) >= count, slowly)
-  assert.deepEqual(found, numbers(count).map(Number))
-  await until('the publisher is free', async () => !(await tab.status()).isBlocked)
-  const { state, isClosed } = await tab.status()
-  assert.deepEqual({ state, isClosed }, { state: 'running', isClosed: false })
-})
+    const found = []
+    await until('all are confirmed and consumed', async () => found.push(...(await tab.drain(true))) >= count, slowly)
+    assert.deepEqual(found, numbers(count).map(Number))
+    await until('the publisher is free', async () => !(await tab.status()).isBlocked)
+    const { state, isClosed } = await tab.status()
+    assert.deepEqual({ state, isClosed }, { state: 'running', isClosed: false })
+  },
+)

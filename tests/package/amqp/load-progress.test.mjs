@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { loadTimer, progressOf } from '../../../www/sdk/amqp/load-progress.js'
 import { channelOf, counts, openShop, publish } from '../../support/amqp.mjs'
 
-test('the state says how much of a large journal is loaded', async (t) => {
+test('the state says how much of a large journal is loaded', { tags: ['more'] }, async (t) => {
   const { queues } = await openShop(t)
   await publish(await channelOf(t, queues), 'orders', Array(180).fill('x'.repeat(100_000)))
   await queues.kill()

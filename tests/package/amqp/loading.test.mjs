@@ -27,7 +27,7 @@ test('an app that does not import tabmq/jobs gets none of it', async () => {
 
 test(
   'a page loads only the files that it uses, from a CDN and under strict policies',
-  { timeout: 180_000 },
+  { timeout: 180_000, tags: ['more'] },
   async (t) => {
     const requested = []
     let headers = {}

@@ -48,22 +48,26 @@ test("an app bundles amqplib with the package's plugin, and gets no globals", { 
   checkAmqplib((await run(t, 'amqplib', '/app/app.js', { '/app/': folder })).result)
 })
 
-test("@cloudamqp/amqp-client works, and the page's other WebSockets too", { timeout: 180_000 }, async (t) => {
-  const { page, result } = await run(t, 'cloudamqp', CODE_VIEW)
-  const { refused, lost, ...rest } = result
-  assert.match(refused, /ACCESS_REFUSED/)
-  assert.match(lost, /connection not cleanly closed \(1006\)/)
-  assert.deepEqual(rest, { large: 5 << 20, inOrder: 2000, left: 0, errors: [], globals: [] })
+test(
+  "@cloudamqp/amqp-client works, and the page's other WebSockets too",
+  { timeout: 180_000, tags: ['quick'] },
+  async (t) => {
+    const { page, result } = await run(t, 'cloudamqp', CODE_VIEW)
+    const { refused, lost, ...rest } = result
+    assert.match(refused, /ACCESS_REFUSED/)
+    assert.match(lost, /connection not cleanly closed \(1006\)/)
+    assert.deepEqual(rest, { large: 5 << 20, inOrder: 2000, left: 0, errors: [], globals: [] })
 
-  const other = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket) => socket.send('hello'))
-  defer(t, () => other.close())
-  await once(other, 'listening')
-  const { port } = /** @type {import('node:net').AddressInfo} */ (other.address())
-  const heard = await page.evaluate(async (url) => {
-    const socket = new WebSocket(url)
-    const { data } = await new Promise((resolve) => (socket.onmessage = resolve))
-    socket.close()
-    return [data, socket instanceof WebSocket]
-  }, `ws://127.0.0.1:${port}`)
-  assert.deepEqual(heard, ['hello', true])
-})
+    const other = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket) => socket.send('hello'))
+    defer(t, () => other.close())
+    await once(other, 'listening')
+    const { port } = /** @type {import('node:net').AddressInfo} */ (other.address())
+    const heard = await page.evaluate(async (url) => {
+      const socket = new WebSocket(url)
+      const { data } = await new Promise((resolve) => (socket.onmessage = resolve))
+      socket.close()
+      return [data, socket instanceof WebSocket]
+    }, `ws://127.0.0.1:${port}`)
+    assert.deepEqual(heard, ['hello', true])
+  },
+)

@@ -120,21 +120,25 @@ test('nothing is recorded until cluster.ui() is called, and then each message ha
   )
 })
 
-test('the recording cuts large bodies, stays within its bound, and counts every message', async (t) => {
-  const { api, client, record } = await start(t)
-  await record()
-  const shop = await client('shop')
-  for (let n = 0; n < 140; n++) shop.publish('amq.direct', String(n), Buffer.alloc(70_000))
-  await shop.waitForConfirms()
-  const { first, count, bytes, cut, version, messages } = await api('traffic/messages?count=1')
-  assert.ok(count < 128 && bytes <= 8 << 20, `${count} messages have ${bytes} bytes`)
-  assert.deepEqual([first + count, cut], [140, 138])
-  const { content } = messages[0]
-  assert.deepEqual([content.routing_key, textOf(content).length, content.payload_bytes], ['139', 65_536, 70_000])
-  assert.deepEqual((await api(`traffic/messages?after=${version}`)).messages, [])
-  await assert.rejects(api(`traffic/messages/${content.id - 139}`), /404/)
-  assert.equal((await api('traffic/counts')).amqp.published, 140)
-})
+test(
+  'the recording cuts large bodies, stays within its bound, and counts every message',
+  { tags: ['more'] },
+  async (t) => {
+    const { api, client, record } = await start(t)
+    await record()
+    const shop = await client('shop')
+    for (let n = 0; n < 140; n++) shop.publish('amq.direct', String(n), Buffer.alloc(70_000))
+    await shop.waitForConfirms()
+    const { first, count, bytes, cut, version, messages } = await api('traffic/messages?count=1')
+    assert.ok(count < 128 && bytes <= 8 << 20, `${count} messages have ${bytes} bytes`)
+    assert.deepEqual([first + count, cut], [140, 138])
+    const { content } = messages[0]
+    assert.deepEqual([content.routing_key, textOf(content).length, content.payload_bytes], ['139', 65_536, 70_000])
+    assert.deepEqual((await api(`traffic/messages?after=${version}`)).messages, [])
+    await assert.rejects(api(`traffic/messages/${content.id - 139}`), /404/)
+    assert.equal((await api('traffic/counts')).amqp.published, 140)
+  },
+)
 
 test("a stream's record has the id of its publish, and an ack keeps it", async (t) => {
   const { client, recent, record } = await start(t)

@@ -10,6 +10,7 @@ import { NEXT_OFFLINE, STRICT_POLICY } from './tools.mjs'
  * @property {Record<string, string>} [files]
  * @property {Record<string, string>} [headers] of the site. Most sites have no Content-Security-Policy
  * @property {boolean} [embedsWasm] true if the build has no wasm files
+ * @property {boolean} [onlyForRelease] true if only `make release-check` tests it
  */
 
 const APP = await readFile(fromRoot('tests/package/bundlers/app/app.js'), 'utf8')
@@ -55,8 +56,12 @@ const next = {
 export const BUILDS = {
   'Vite 7': { command: ['vite7/bin/vite.js', 'build'], headers: STRICT_POLICY },
   'Vite 7, with the URLs given': { command: ['vite7/bin/vite.js', 'build'], files: urls, headers: STRICT_POLICY },
-  'Vite 7, with kafkajs and amqplib': { command: ['vite7/bin/vite.js', 'build'], files: nodeClients },
-  'Vite 8': { command: ['vite/bin/vite.js', 'build'], headers: STRICT_POLICY },
+  'Vite 7, with kafkajs and amqplib': {
+    command: ['vite7/bin/vite.js', 'build'],
+    files: nodeClients,
+    onlyForRelease: true,
+  },
+  'Vite 8': { command: ['vite/bin/vite.js', 'build'], headers: STRICT_POLICY, onlyForRelease: true },
   'Vite 8, with kafkajs and amqplib': { command: ['vite/bin/vite.js', 'build'], files: nodeClients },
   'webpack 5': {
     command: ['webpack/bin/webpack.js', './app.js', '--mode=production', '-o', 'dist', '--output-filename=app.js'],
@@ -72,8 +77,11 @@ export const BUILDS = {
     headers: STRICT_POLICY,
     files: page('<script type="module" src="main.js"></script>'),
   },
-  Parcel: { command: ['parcel/lib/bin.js', 'build', 'index.html', '--dist-dir=dist', '--no-cache'] },
-  Next: { command: ['next/dist/bin/next', 'build'], files: next },
+  Parcel: {
+    command: ['parcel/lib/bin.js', 'build', 'index.html', '--dist-dir=dist', '--no-cache'],
+    onlyForRelease: true,
+  },
+  Next: { command: ['next/dist/bin/next', 'build'], files: next, onlyForRelease: true },
   Rollup: {
     command: ['rollup/dist/bin/rollup', 'app.js', '-p', 'node-resolve', '-f', 'es', '-d', 'dist'],
     embedsWasm: true,
@@ -110,9 +118,17 @@ export const BUILDS = {
  */
 export const SERVERS = {
   'Vite 7': { command: ['vite7/bin/vite.js', '--host=127.0.0.1'] },
-  'Vite 7, with kafkajs and amqplib': { command: ['vite7/bin/vite.js', '--host=127.0.0.1'], files: nodeClients },
-  'Vite 8': { command: ['vite/bin/vite.js', '--host=127.0.0.1'] },
-  'Vite 8, with kafkajs and amqplib': { command: ['vite/bin/vite.js', '--host=127.0.0.1'], files: nodeClients },
+  'Vite 7, with kafkajs and amqplib': {
+    command: ['vite7/bin/vite.js', '--host=127.0.0.1'],
+    files: nodeClients,
+    onlyForRelease: true,
+  },
+  'Vite 8': { command: ['vite/bin/vite.js', '--host=127.0.0.1'], onlyForRelease: true },
+  'Vite 8, with kafkajs and amqplib': {
+    command: ['vite/bin/vite.js', '--host=127.0.0.1'],
+    files: nodeClients,
+    onlyForRelease: true,
+  },
   SvelteKit: { command: ['vite/bin/vite.js', 'dev', '--host=127.0.0.1'], files: svelteKit },
-  Next: { command: ['next/dist/bin/next', 'dev', '--hostname=127.0.0.1'], files: next },
+  Next: { command: ['next/dist/bin/next', 'dev', '--hostname=127.0.0.1'], files: next, onlyForRelease: true },
 }

@@ -57,8 +57,8 @@ test('publint and attw find nothing', OPTIONS, async () => {
   })
   assert.equal(types.code, 0, types.output)
 })
-for (const [name, { command, files, headers = {}, embedsWasm }] of Object.entries(BUILDS)) {
-  test(`${name}: the build`, OPTIONS, async (t) => {
+for (const [name, { command, files, headers = {}, embedsWasm, onlyForRelease }] of Object.entries(BUILDS)) {
+  test(`${name}: the build`, { ...OPTIONS, tags: onlyForRelease ? ['release'] : [] }, async (t) => {
     const app = await makeApp(t, folder, files)
     const { code, output } = await run(process.execPath, tool(command), { cwd: app })
     assert.equal(code, 0, output)
@@ -75,8 +75,8 @@ for (const [name, { command, files, headers = {}, embedsWasm }] of Object.entrie
     assert.deepEqual(await openTwice(t, site.url), RIGHT)
   })
 }
-for (const [name, { command, files }] of Object.entries(SERVERS)) {
-  test(`${name}: the development server`, OPTIONS, async (t) => {
+for (const [name, { command, files, onlyForRelease }] of Object.entries(SERVERS)) {
+  test(`${name}: the development server`, { ...OPTIONS, tags: onlyForRelease ? ['release'] : [] }, async (t) => {
     const app = await makeApp(t, folder, files)
     const url = await startServer(t, command, { cwd: app, folder })
     assert.deepEqual(await openTwice(t, url), RIGHT)

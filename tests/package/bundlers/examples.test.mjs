@@ -25,6 +25,7 @@ import { NEXT_OFFLINE, STRICT_POLICY, run, startServer } from './tools.mjs'
  * @property {Record<string, string>} [headers]
  * @property {string[]} [start] the command that serves its build, if it has no `output`
  * @property {boolean} [reloadsPage] true if the dev server reloads the page when a script changes
+ * @property {string[]} [tags] its tests' tier
  */
 
 const vite = { project: '.', dev: ['vite/bin/vite.js', '--host=127.0.0.1'], output: 'dist', headers: STRICT_POLICY }
@@ -35,13 +36,14 @@ const EXAMPLES = {
   React: { ...vite, page: 'react/', component: 'react/App.jsx' },
   Vue: { ...vite, page: 'vue/', component: 'vue/App.vue' },
   Svelte: { ...vite, page: 'svelte/', component: 'svelte/App.svelte' },
-  Next: { project: 'next', component: 'react/App.jsx', dev: next('dev'), start: next('start') },
+  Next: { project: 'next', component: 'react/App.jsx', dev: next('dev'), start: next('start'), tags: ['release'] },
   Angular: {
     project: 'angular',
     component: 'angular/src/app.ts',
     dev: ['@angular/cli/bin/ng.js', 'serve', '--host=127.0.0.1'],
     output: 'angular/dist/shop/browser',
     reloadsPage: true,
+    tags: ['release'],
   },
 }
 
@@ -205,19 +207,23 @@ const built = new Set()
 test("the guide's React component receives its order", LIMIT, (t) => checkGuide(t, root))
 
 for (const [name, example] of Object.entries(EXAMPLES)) {
-  const { project, page = '', dev, start, output, headers = {} } = example
+  const { project, page = '', dev, start, output, headers = {}, tags = [] } = example
   const cwd = join(root, project)
 
-  test(`${name}: two tabs of the production build share the list, and one takes over`, LIMIT, async (t) => {
-    if (cwd !== root) await install(cwd)
-    if (!built.has(cwd)) await npm(cwd, 'run', 'build')
-    built.add(cwd)
-    const site = output && (await serve({ mounts: { '/': join(root, output) }, headers: () => headers }))
-    if (site) defer(t, site.close)
-    const url = site?.url ?? (await startServer(t, start, { cwd }))
-    await checkTabs(await openChromium(t), new URL(page, url).href)
-  })
-  test(`${name}: on the dev server, only the latest code gets messages`, LIMIT, async (t) => {
+  test(
+    `${name}: two tabs of the production build share the list, and one takes over`,
+    { ...LIMIT, tags },
+    async (t) => {
+      if (cwd !== root) await install(cwd)
+      if (!built.has(cwd)) await npm(cwd, 'run', 'build')
+      built.add(cwd)
+      const site = output && (await serve({ mounts: { '/': join(root, output) }, headers: () => headers }))
+      if (site) defer(t, site.close)
+      const url = site?.url ?? (await startServer(t, start, { cwd }))
+      await checkTabs(await openChromium(t), new URL(page, url).href)
+    },
+  )
+  test(`${name}: on the dev server, only the latest code gets messages`, { ...LIMIT, tags }, async (t) => {
     const url = await startServer(t, dev, { cwd })
     await checkEdits(t, await (await openChromium(t)).open(url + page), root, example)
   })

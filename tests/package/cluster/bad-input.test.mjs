@@ -77,7 +77,7 @@ test('what Kafka refuses is refused with its error, typed', { timeout: 180_000 }
   assert.equal(errors.option.option, 'idempotentt')
 })
 
-test('storage that refuses is reported, and nothing is acked', { timeout: 120_000 }, async (t) => {
+test('storage that refuses is reported, and nothing is acked', { timeout: 120_000, tags: ['ci'] }, async (t) => {
   const { page } = await openBlank(t)
   const error = await page.evaluate(async (scenario) => {
     const { errorOf, open } = await import(scenario)

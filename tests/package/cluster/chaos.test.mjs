@@ -16,7 +16,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
   const timeoutMs = 120_000 + rounds * 20_000
   test(
     `in ${name} every acked record is there once and in order after ${rounds} rounds of faults`,
-    { timeout: timeoutMs + 60_000 },
+    { timeout: timeoutMs + 60_000, tags: name === 'Chromium' ? [] : ['tools'] },
     async (t) => {
       const site = await startSite(t)
       const browser = await open(t)

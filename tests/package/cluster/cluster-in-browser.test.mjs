@@ -5,7 +5,7 @@ import { openBlank } from './tools.mjs'
 
 const scenario = '/pages/scenario.js'
 
-test('a group goes on where it committed after a reload', { timeout: 120_000 }, async (t) => {
+test('a group goes on where it committed after a reload', { timeout: 120_000, tags: ['ci'] }, async (t) => {
   const { page } = await openBlank(t)
   const consume = (values) =>
     page.evaluate(

@@ -77,34 +77,38 @@ const reopened = (page, databases) =>
   }, JSON.stringify(databases))
 
 for (const brokers of [1, 3])
-  test(`damage to a row costs ${brokers === 1 ? 'one broker only its damaged batches' : 'three brokers nothing'}`, async (t) => {
-    const page = await start(t)
-    const salvaged = () => page.evaluate(() => globalThis.tools.salvaged(globalThis.tools.tabmq, { name: 'test' }))
-    let whole = await filled(page, brokers)
-    const kinds = Object.keys(KINDS).filter((kind) => brokers === 1 || kind !== 'the high watermarks')
-    for (const { kind, how, broker, damage } of casesOf(kinds, brokers))
-      await t.test(`broker ${broker} of ${brokers}: ${kind}, ${how}`, { timeout: 120_000 }, async () => {
-        const rowIn = (databases) => KINDS[kind](databases[broker].stores, databases[0].stores)
-        // Which appends are in the write-ahead log depends on timing.
-        for (let tries = 0; !rowIn(whole) && tries < 8; tries++) whole = await filled(page, brokers)
-        const databases = structuredClone(whole)
-        const row = rowIn(databases)
-        const before = bytesOf(row)
-        const after = damage(bytesOf(row))
-        row[1] = after && { base64: after.toString('base64') }
-        // The row of an inline entry stays, as that of a transaction without one.
-        if (!after && kind !== 'an inline entry')
-          for (const { stores } of databases)
-            for (const store of Object.keys(stores)) stores[store] = stores[store].filter((other) => other !== row)
-        const { found, warnings, left } = await reopened(page, databases)
-        if (found.refusal) {
-          assert.ok(brokers === 1 || kind === 'the catalog', found.refusal)
-          for (const store of ['chunks', 'segments'])
-            assert.deepEqual(JSON.parse(left)[broker].stores[store], databases[broker].stores[store])
-        }
-        await assertOnlyDamageIsLost({ brokers, before, after, found, warnings, salvaged })
-      })
-  })
+  test(
+    `damage to a row costs ${brokers === 1 ? 'one broker only its damaged batches' : 'three brokers nothing'}`,
+    { tags: brokers === 1 ? [] : ['more'] },
+    async (t) => {
+      const page = await start(t)
+      const salvaged = () => page.evaluate(() => globalThis.tools.salvaged(globalThis.tools.tabmq, { name: 'test' }))
+      let whole = await filled(page, brokers)
+      const kinds = Object.keys(KINDS).filter((kind) => brokers === 1 || kind !== 'the high watermarks')
+      for (const { kind, how, broker, damage } of casesOf(kinds, brokers))
+        await t.test(`broker ${broker} of ${brokers}: ${kind}, ${how}`, { timeout: 120_000 }, async () => {
+          const rowIn = (databases) => KINDS[kind](databases[broker].stores, databases[0].stores)
+          // Which appends are in the write-ahead log depends on timing.
+          for (let tries = 0; !rowIn(whole) && tries < 8; tries++) whole = await filled(page, brokers)
+          const databases = structuredClone(whole)
+          const row = rowIn(databases)
+          const before = bytesOf(row)
+          const after = damage(bytesOf(row))
+          row[1] = after && { base64: after.toString('base64') }
+          // The row of an inline entry stays, as that of a transaction without one.
+          if (!after && kind !== 'an inline entry')
+            for (const { stores } of databases)
+              for (const store of Object.keys(stores)) stores[store] = stores[store].filter((other) => other !== row)
+          const { found, warnings, left } = await reopened(page, databases)
+          if (found.refusal) {
+            assert.ok(brokers === 1 || kind === 'the catalog', found.refusal)
+            for (const store of ['chunks', 'segments'])
+              assert.deepEqual(JSON.parse(left)[broker].stores[store], databases[broker].stores[store])
+          }
+          await assertOnlyDamageIsLost({ brokers, before, after, found, warnings, salvaged })
+        })
+    },
+  )
 
 test('the only voter has lost its database, or the end of its metadata log', async (t) => {
   const page = await start(t)

@@ -11,7 +11,7 @@ for (const engine of ENGINES)
   for (let round = 0; round < ROUNDS; round++) {
     test(
       `after kill -9 of a leader, then of the whole browser in mid-produce every acked record is there, once and in order (${engine}, round ${round})`,
-      { timeout: 240_000 },
+      { timeout: 240_000, tags: engine === 'LevelDB' ? ['quick'] : [] },
       async (t) => {
         const site = await startSite(t)
         const profile = await temporaryProfile(t)
@@ -101,7 +101,7 @@ for (const engine of ENGINES)
 for (const engine of ENGINES)
   test(
     `with the quota used up producers wait and consumers go on; when space is freed producing resumes (${engine})`,
-    { timeout: 180_000 },
+    { timeout: 180_000, tags: engine === 'LevelDB' ? ['more'] : [] },
     async (t) => {
       const { site, browser, page } = await openBlank(t, { engine }, openWholeChromium)
       const devtools = await browser.context.newCDPSession(page)

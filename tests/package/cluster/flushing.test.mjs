@@ -67,7 +67,7 @@ const STEPS = {
   job: () => globalThis.addJob(),
 }
 
-test('by default, each acknowledged write is flushed, unless its topic says otherwise', async (t) => {
+test('by default, each acknowledged write is flushed, unless its topic says otherwise', { tags: ['ci'] }, async (t) => {
   const { page, flushesOf, needsOnly, takeFlushes } = await openWatched(t, {})
   for (const [name, step] of Object.entries(STEPS)) assert.ok((await flushesOf(step)) >= ROUNDS, name)
 

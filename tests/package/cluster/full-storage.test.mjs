@@ -165,7 +165,7 @@ test(
   },
 )
 
-test('a small quota', async (t) => {
+test('a small quota', { tags: ['more'] }, async (t) => {
   const visit = await firstVisit(t)
 
   await t.test(

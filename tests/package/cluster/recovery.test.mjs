@@ -78,7 +78,7 @@ test(
 
 test(
   'a closed segment that lost a chunk, on the only replica: consumers read on, and the loss is shown until it is accepted',
-  { timeout: 120_000 },
+  { timeout: 120_000, tags: ['quick'] },
   async (t) => {
     const { site, browser, page } = await start(t)
     const outcome = await page.evaluate(async () => {

@@ -89,7 +89,7 @@ test('a snapshot replaces the data of running consumers and producers', async (t
   }
 })
 
-test('a restore deletes nothing if it must refuse', async (t) => {
+test('a restore deletes nothing if it must refuse', { tags: ['ci'] }, async (t) => {
   const { cluster, queues } = await openShop(t, { ...ALONE, memoryBytes: 2 << 20, topics: ['a_b'] })
   const file = await seed(cluster)
   await cluster.reset()

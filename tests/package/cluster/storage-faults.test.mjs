@@ -78,7 +78,7 @@ const upTo = (/** @type {number} */ length) => Array.from({ length }, (_, at) =>
 
 test(
   'the records of lost and short files are reported holes, which consumers, jobs and backups pass',
-  LONG,
+  { ...LONG, tags: ['ci'] },
   async (t) => {
     const { profile, restart, close } = await stored(t, 1)
     const fileOf = (name) => filesOf(profile, name)[0]

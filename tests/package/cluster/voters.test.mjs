@@ -10,7 +10,7 @@ const ids = (/** @type {number[]} */ list) => list.sort().join()
 for (const [name, open] of Object.entries(BROWSERS)) {
   test(
     `in ${name} the broker that votes and leads the quorum leaves it, its partitions and the cluster under load; another one takes its vote`,
-    { timeout: 300_000 },
+    { timeout: 300_000, tags: name === 'Chromium' ? [] : ['tools'] },
     async (t) => {
       const site = await startSite(t)
       const browser = await open(t)

@@ -6,7 +6,7 @@ import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { becomes, says } from '../../support/page.mjs'
 import { CSP, openApp, openSite } from '../../support/devtools.mjs'
 
-test('the devtools and the elements do nothing on a server or in a simulated DOM', async (t) => {
+test('the devtools and the elements do nothing on a server or in a simulated DOM', { tags: ['ci'] }, async (t) => {
   await import(fromRoot('dist/sdk/elements.js'))
   const { mountDevtools } = await import(fromRoot('dist/sdk/devtools.js'))
   mountDevtools().unmount()
@@ -17,78 +17,82 @@ test('the devtools and the elements do nothing on a server or in a simulated DOM
   assert.equal(createElement.mock.callCount(), 0)
 })
 
-test('under a strict CSP, looking at each view changes nothing, and unmounting stops what a click started', async (t) => {
-  const { page, frame } = await openSite(t, `${CSP}; require-trusted-types-for 'script'; trusted-types tabmq`)
-  const app = await openApp(page)
-  const state = () =>
-    app.evaluate(async ({ admin }) => [
-      [
-        await admin.listTopics(),
-        await admin.listGroups(),
-        await indexedDB.databases(),
-        localStorage.length,
-        Object.keys(sessionStorage).filter((key) => !key.startsWith('tabmq.devtools.view')),
-      ],
-      [
-        history.length,
-        location.href,
-        document.head.innerHTML,
-        document.adoptedStyleSheets.length,
-        Object.keys(window).filter((key) => key !== '0'),
-      ],
-    ])
-  const before = await state()
-  const panel = await app.evaluateHandle(({ cluster, mountDevtools }) => mountDevtools(new Proxy(cluster, {})))
-  await frame.locator('tabmq-traffic [data-clients]').getByText('invoices').waitFor()
-  await frame.locator('[data-entry=play]').click()
-  await frame.locator('.pic-cell').waitFor()
-  await frame.locator('[data-do=map]').click()
-  await frame.locator('.map-canvas [data-node="topic:invoices"]').waitFor()
-  await frame.locator('.play-bar nav a').first().click()
-  for (const view of ['rabbitmq', 'activemq']) {
-    await frame.locator(`[data-switch=${view}]`).click()
-    await frame.locator(`tabmq-${view} [data-do=start-server]`).waitFor()
-  }
-  await frame.locator('[data-entry=inspect]').click()
-  for (const [broker, views] of Object.entries({
-    activemq: ['destinations', 'traffic/activemq'],
-    rabbitmq: ['exchanges', 'queues', 'traffic/rabbitmq'],
-    kafka: ['topics', 'groups', 'schemas', 'network', 'transactions', 'charts', 'records'],
-  })) {
-    await frame.locator(`[data-switch=${broker}]`).click()
-    for (const view of views) {
-      await frame.locator(`.inspect-tabs [href="#/${view}"]`).last().click()
-      await frame.locator(`tabmq-${view.split('/')[0]} h1`).waitFor()
+test(
+  'under a strict CSP, looking at each view changes nothing, and unmounting stops what a click started',
+  { tags: ['quick'] },
+  async (t) => {
+    const { page, frame } = await openSite(t, `${CSP}; require-trusted-types-for 'script'; trusted-types tabmq`)
+    const app = await openApp(page)
+    const state = () =>
+      app.evaluate(async ({ admin }) => [
+        [
+          await admin.listTopics(),
+          await admin.listGroups(),
+          await indexedDB.databases(),
+          localStorage.length,
+          Object.keys(sessionStorage).filter((key) => !key.startsWith('tabmq.devtools.view')),
+        ],
+        [
+          history.length,
+          location.href,
+          document.head.innerHTML,
+          document.adoptedStyleSheets.length,
+          Object.keys(window).filter((key) => key !== '0'),
+        ],
+      ])
+    const before = await state()
+    const panel = await app.evaluateHandle(({ cluster, mountDevtools }) => mountDevtools(new Proxy(cluster, {})))
+    await frame.locator('tabmq-traffic [data-clients]').getByText('invoices').waitFor()
+    await frame.locator('[data-entry=play]').click()
+    await frame.locator('.pic-cell').waitFor()
+    await frame.locator('[data-do=map]').click()
+    await frame.locator('.map-canvas [data-node="topic:invoices"]').waitFor()
+    await frame.locator('.play-bar nav a').first().click()
+    for (const view of ['rabbitmq', 'activemq']) {
+      await frame.locator(`[data-switch=${view}]`).click()
+      await frame.locator(`tabmq-${view} [data-do=start-server]`).waitFor()
     }
-  }
-  await frame.getByText('apples').waitFor()
-  assert.deepEqual(await state(), before)
-  const early = await app.evaluate(({ cluster }) => {
-    const types = []
-    cluster.on('event', ({ type }) => types.push(type))()
-    return types
-  })
-  assert.ok(early.includes('topicCreated'), "the app's first listener still gets the earlier events")
-
-  await frame.locator('[data-entry=play]').click()
-  await frame.locator('[name=message]').fill('pears')
-  await page.keyboard.press('Enter')
-  await frame.locator('.pic-cell', { hasText: 'pears' }).waitFor()
-  assert.equal(await frame.locator('[data-menu]').count(), 0, 'sending adds no consumer')
-  await frame.locator('[data-do=add-group]').click()
-  await frame.locator('.pic-received').getByText('pears').waitFor()
-  await panel.evaluate(({ unmount }) => unmount())
-  assert.equal(await page.locator('tabmq-devtools').count(), 0)
-  const members = () =>
-    app.evaluate(async ({ admin }) => {
-      const ids = (await admin.listGroups()).groups.map(({ groupId }) => groupId)
-      return (await admin.describeGroups(ids)).groups.flatMap(({ members }) => members)
+    await frame.locator('[data-entry=inspect]').click()
+    for (const [broker, views] of Object.entries({
+      activemq: ['destinations', 'traffic/activemq'],
+      rabbitmq: ['exchanges', 'queues', 'traffic/rabbitmq'],
+      kafka: ['topics', 'groups', 'schemas', 'network', 'transactions', 'charts', 'records'],
+    })) {
+      await frame.locator(`[data-switch=${broker}]`).click()
+      for (const view of views) {
+        await frame.locator(`.inspect-tabs [href="#/${view}"]`).last().click()
+        await frame.locator(`tabmq-${view.split('/')[0]} h1`).waitFor()
+      }
+    }
+    await frame.getByText('apples').waitFor()
+    assert.deepEqual(await state(), before)
+    const early = await app.evaluate(({ cluster }) => {
+      const types = []
+      cluster.on('event', ({ type }) => types.push(type))()
+      return types
     })
-  await becomes(members, [])
-  // Under this CSP, the app's cluster keeps a spare worker beside its broker's.
-  const scripts = () => page.workers().map((worker) => new URL(worker.url()).pathname)
-  await becomes(scripts, ['/sdk/worker.js', '/sdk/worker.js'])
-})
+    assert.ok(early.includes('topicCreated'), "the app's first listener still gets the earlier events")
+
+    await frame.locator('[data-entry=play]').click()
+    await frame.locator('[name=message]').fill('pears')
+    await page.keyboard.press('Enter')
+    await frame.locator('.pic-cell', { hasText: 'pears' }).waitFor()
+    assert.equal(await frame.locator('[data-menu]').count(), 0, 'sending adds no consumer')
+    await frame.locator('[data-do=add-group]').click()
+    await frame.locator('.pic-received').getByText('pears').waitFor()
+    await panel.evaluate(({ unmount }) => unmount())
+    assert.equal(await page.locator('tabmq-devtools').count(), 0)
+    const members = () =>
+      app.evaluate(async ({ admin }) => {
+        const ids = (await admin.listGroups()).groups.map(({ groupId }) => groupId)
+        return (await admin.describeGroups(ids)).groups.flatMap(({ members }) => members)
+      })
+    await becomes(members, [])
+    // Under this CSP, the app's cluster keeps a spare worker beside its broker's.
+    const scripts = () => page.workers().map((worker) => new URL(worker.url()).pathname)
+    await becomes(scripts, ['/sdk/worker.js', '/sdk/worker.js'])
+  },
+)
 
 test("the panel opens on the app's traffic, also if the app connects later or has run before", async (t) => {
   const { page, frame } = await openSite(t)
@@ -278,7 +282,7 @@ test('wrong arguments and a missing script are reported', async (t) => {
 })
 
 for (const name of ['Firefox', 'WebKit'])
-  test(`the panel and a lesson work in ${name}`, async (t) => {
+  test(`the panel and a lesson work in ${name}`, { tags: ['release'] }, async (t) => {
     const site = await startSite(t)
     const browser = await BROWSERS[name](t)
     if (browser)

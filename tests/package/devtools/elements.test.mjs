@@ -84,41 +84,49 @@ test('a src survives a server with clean URLs, and a wrong one is reported', asy
   await frame.locator('.embedded .course-link').first().waitFor()
 })
 
-test('a lesson says what to allow if it has neither a blob nor a file for its worker', async (t) => {
-  const { page, frame } = await openSite(t, CSP)
-  await page.context().route('**/lab-worker.js', (route) => route.fulfill({ status: 404 }))
-  await show(page, '<tabmq-lab lesson="acks-1"></tabmq-lab>')
-  await frame.getByText(/Allow worker-src blob: in the page's Content-Security-Policy\. Reload/).waitFor()
-})
+test(
+  'a lesson says what to allow if it has neither a blob nor a file for its worker',
+  { tags: ['release'] },
+  async (t) => {
+    const { page, frame } = await openSite(t, CSP)
+    await page.context().route('**/lab-worker.js', (route) => route.fulfill({ status: 404 }))
+    await show(page, '<tabmq-lab lesson="acks-1"></tabmq-lab>')
+    await frame.getByText(/Allow worker-src blob: in the page's Content-Security-Policy\. Reload/).waitFor()
+  },
+)
 
-test('an element shows every view, and follows links that reload its page', { timeout: 300_000 }, async (t) => {
-  const { page, frame } = await openSite(t)
-  await show(page, '<tabmq-cluster view="lab" lang="ko"></tabmq-cluster>')
-  await frame.locator('[data-do=all-views]').click()
-  await frame.locator('[data-do=leave-lab]').click()
-  await frame.locator('tabmq-play [data-arrived]').waitFor()
-  const views = [
-    ...[
-      'produce',
-      'learn',
-      'lessons/edit',
-      'lessons/prefetch',
-      'topics',
-      'records',
-      'groups',
-      'transactions',
-      'charts',
-    ],
-    ...['map', 'network', 'traffic', 'code', 'rabbitmq', 'exchanges', 'queues', 'activemq', 'destinations'],
-  ]
-  for (const view of views) {
-    await page.locator('tabmq-cluster').evaluate((element, view) => element.setAttribute('view', view), view)
-    await frame
-      .locator(`main > tabmq-${view.replace(/^lessons.*/, 'learn')} h1`)
-      .first()
-      .waitFor()
-    if (view.endsWith('mq')) await frame.locator('.qp-consumer.running').first().waitFor()
-  }
-  await page.locator('tabmq-cluster').evaluate((element) => element.setAttribute('view', 'share'))
-  await frame.locator('dialog tabmq-share').waitFor()
-})
+test(
+  'an element shows every view, and follows links that reload its page',
+  { timeout: 300_000, tags: ['release'] },
+  async (t) => {
+    const { page, frame } = await openSite(t)
+    await show(page, '<tabmq-cluster view="lab" lang="ko"></tabmq-cluster>')
+    await frame.locator('[data-do=all-views]').click()
+    await frame.locator('[data-do=leave-lab]').click()
+    await frame.locator('tabmq-play [data-arrived]').waitFor()
+    const views = [
+      ...[
+        'produce',
+        'learn',
+        'lessons/edit',
+        'lessons/prefetch',
+        'topics',
+        'records',
+        'groups',
+        'transactions',
+        'charts',
+      ],
+      ...['map', 'network', 'traffic', 'code', 'rabbitmq', 'exchanges', 'queues', 'activemq', 'destinations'],
+    ]
+    for (const view of views) {
+      await page.locator('tabmq-cluster').evaluate((element, view) => element.setAttribute('view', view), view)
+      await frame
+        .locator(`main > tabmq-${view.replace(/^lessons.*/, 'learn')} h1`)
+        .first()
+        .waitFor()
+      if (view.endsWith('mq')) await frame.locator('.qp-consumer.running').first().waitFor()
+    }
+    await page.locator('tabmq-cluster').evaluate((element) => element.setAttribute('view', 'share'))
+    await frame.locator('dialog tabmq-share').waitFor()
+  },
+)

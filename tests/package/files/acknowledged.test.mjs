@@ -30,12 +30,16 @@ async function restartedWhenFull(t, batchBytes) {
   return { cluster, acked }
 }
 
-test('after a restart with full followers, consumers and backups get all acknowledged records', async (t) => {
-  const { cluster, acked } = await restartedWhenFull(t, 200_000)
-  const copy = await open(t, ALONE)
-  await copy.restore(await cluster.snapshot())
-  for (const one of [cluster, copy]) assert.ok((await recordsOf(one, 'orders'))[0].length >= acked)
-})
+test(
+  'after a restart with full followers, consumers and backups get all acknowledged records',
+  { tags: ['ci'] },
+  async (t) => {
+    const { cluster, acked } = await restartedWhenFull(t, 200_000)
+    const copy = await open(t, ALONE)
+    await copy.restore(await cluster.snapshot())
+    for (const one of [cluster, copy]) assert.ok((await recordsOf(one, 'orders'))[0].length >= acked)
+  },
+)
 
 test('an export and a snapshot fail while full followers lack too much, and are whole when they have room', async (t) => {
   const { cluster, acked } = await restartedWhenFull(t, 700_000)

@@ -93,7 +93,7 @@ test('a directory that lies is refused', () => {
     assert.throws(() => unpack('a.zip', zip), { message })
 })
 
-test('500,000 files are packed and unpacked, and one more is refused', () =>
+test('500,000 files are packed and unpacked, and one more is refused', { tags: ['more'] }, () =>
   capped(
     { ...MODULES, format: './www/sdk/zip/format.js' },
     ({ archive, format }) => {
@@ -105,9 +105,10 @@ test('500,000 files are packed and unpacked, and one more is refused', () =>
       assert.throws(() => archive.unpack('a.zip', zip), /a\.zip: more than 500000 files/)
     },
     { memoryMb: 900, seconds: 60 },
-  ))
+  ),
+)
 
-test('a .zip of 2 GB is read without a copy, and one byte more is neither written nor read', () =>
+test('a .zip of 2 GB is read without a copy, and one byte more is neither written nor read', { tags: ['more'] }, () =>
   capped(
     MODULES,
     ({ archive }) => {
@@ -131,9 +132,10 @@ test('a .zip of 2 GB is read without a copy, and one byte more is neither writte
       assert.throws(() => archive.unpack('a.zip', new Uint8Array(2e9 + 1)), /a\.zip: more than 2 GB/)
     },
     { memoryMb: 200 },
-  ))
+  ),
+)
 
-test('a file that inflates to 4 GB is refused at once, whatever size it declares', () =>
+test('a file that inflates to 4 GB is refused at once, whatever size it declares', { tags: ['more'] }, () =>
   capped(
     MODULES,
     ({ archive, zlib }) => {
@@ -150,4 +152,5 @@ test('a file that inflates to 4 GB is refused at once, whatever size it declares
       assert.throws(() => archive.inflate(trailed, 100), /goes on after its end/)
     },
     { memoryMb: 300, seconds: 5 },
-  ))
+  ),
+)

@@ -109,7 +109,7 @@ async function saved(t, topics) {
   return { file, contents: await contentsOf(cluster) }
 }
 
-test('after Ctrl-C or SIGKILL during --load, the same command loads everything', async (t) => {
+test('after Ctrl-C or SIGKILL during --load, the same command loads everything', { tags: ['more'] }, async (t) => {
   // Topics are written many at a time, and some must be left when the signal comes.
   const { file, contents } = await saved(t, numbers(60))
   const dataDir = scratch(t)

@@ -151,54 +151,58 @@ test('what is refused is named, and leaves no topic behind', { timeout: 240_000 
   assert.deepEqual(topics.sort(), ['later', 'orders'])
 })
 
-test('kafka-python reads an export, and its indexes lead to every offset', { timeout: 240_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/pages/blank.html`)
-  const { files, records } = await page.evaluate(async (scenario) => {
-    const { fill, open, recordsOf } = await import(scenario)
-    const cluster = await open({ storage: 'memory' })
-    // Small segments and a change of leader give several segments and epochs.
-    const sent = await fill(cluster, 'orders', {
-      configEntries: [{ name: 'segment.bytes', value: '10000' }],
-      kill: true,
-    })
-    const files = await cluster.exportTopic('orders')
-    const text = (bytes) => btoa(String.fromCharCode(...bytes))
-    return {
-      files: Object.entries(files).map(([path, bytes]) => [path, text(bytes)]),
-      records: await recordsOf(cluster, 'orders', sent),
+test(
+  'kafka-python reads an export, and its indexes lead to every offset',
+  { timeout: 240_000, tags: ['tools'] },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const { files, records } = await page.evaluate(async (scenario) => {
+      const { fill, open, recordsOf } = await import(scenario)
+      const cluster = await open({ storage: 'memory' })
+      // Small segments and a change of leader give several segments and epochs.
+      const sent = await fill(cluster, 'orders', {
+        configEntries: [{ name: 'segment.bytes', value: '10000' }],
+        kill: true,
+      })
+      const files = await cluster.exportTopic('orders')
+      const text = (bytes) => btoa(String.fromCharCode(...bytes))
+      return {
+        files: Object.entries(files).map(([path, bytes]) => [path, text(bytes)]),
+        records: await recordsOf(cluster, 'orders', sent),
+      }
+    }, scenario)
+    const folder = await mkdtemp(join(tmpdir(), 'tabmq-export-'))
+    defer(t, () => rm(folder, { recursive: true, force: true }))
+    for (const [path, base64] of files) {
+      await mkdir(dirname(join(folder, path)), { recursive: true })
+      await writeFile(join(folder, path), Buffer.from(base64, 'base64'))
     }
-  }, scenario)
-  const folder = await mkdtemp(join(tmpdir(), 'tabmq-export-'))
-  defer(t, () => rm(folder, { recursive: true, force: true }))
-  for (const [path, base64] of files) {
-    await mkdir(dirname(join(folder, path)), { recursive: true })
-    await writeFile(join(folder, path), Buffer.from(base64, 'base64'))
-  }
-  const { stdout, stderr } = await promisify(execFile)(
-    fromRoot('scripts/unix/kafka-python.sh'),
-    [fromRoot('tests/clients/kafka/python/read_topic.py'), folder],
-    { maxBuffer: 1 << 28, timeout: 200_000 },
-  )
-  if (stdout.trim() === 'SKIPPED') return t.skip(stderr.trim())
-  const { partitions, indexed } = JSON.parse(stdout)
-  const read = Object.entries(partitions).flatMap(([name, all]) =>
-    all.map((record) => ({
-      partition: Number(name.split('-')[1]),
-      ...record,
-      offset: String(record.offset),
-      timestamp: String(record.timestamp),
-    })),
-  )
-  const codecs = new Set(read.map(({ compression }) => compression))
-  assert.deepEqual([...codecs].sort(), [0, 1])
-  assert.deepEqual(brief(read.map(({ compression, ...record }) => record)), brief(records))
-  assert.ok(files.filter(([path]) => path.endsWith('.log')).length > 6, 'several segments')
-  assert.ok(indexed > 6, `${indexed} index entries`)
-  const checkpoints = files.filter(([path]) => path.endsWith('leader-epoch-checkpoint'))
-  assert.ok(
-    checkpoints.some(([, base64]) => Number(atob(base64).split('\n')[1]) > 1),
-    'several leader epochs',
-  )
-})
+    const { stdout, stderr } = await promisify(execFile)(
+      fromRoot('scripts/unix/kafka-python.sh'),
+      [fromRoot('tests/clients/kafka/python/read_topic.py'), folder],
+      { maxBuffer: 1 << 28, timeout: 200_000 },
+    )
+    if (stdout.trim() === 'SKIPPED') return t.skip(stderr.trim())
+    const { partitions, indexed } = JSON.parse(stdout)
+    const read = Object.entries(partitions).flatMap(([name, all]) =>
+      all.map((record) => ({
+        partition: Number(name.split('-')[1]),
+        ...record,
+        offset: String(record.offset),
+        timestamp: String(record.timestamp),
+      })),
+    )
+    const codecs = new Set(read.map(({ compression }) => compression))
+    assert.deepEqual([...codecs].sort(), [0, 1])
+    assert.deepEqual(brief(read.map(({ compression, ...record }) => record)), brief(records))
+    assert.ok(files.filter(([path]) => path.endsWith('.log')).length > 6, 'several segments')
+    assert.ok(indexed > 6, `${indexed} index entries`)
+    const checkpoints = files.filter(([path]) => path.endsWith('leader-epoch-checkpoint'))
+    assert.ok(
+      checkpoints.some(([, base64]) => Number(atob(base64).split('\n')[1]) > 1),
+      'several leader epochs',
+    )
+  },
+)

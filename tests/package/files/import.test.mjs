@@ -105,18 +105,22 @@ test('a cancelled import leaves neither a topic nor an open transaction', async 
   )
 })
 
-test("Apache Kafka takes an import with transactions, and an export has Kafka's index of them", async (t) => {
-  const data = await mkdtemp(join(tmpdir(), 'tabmq-import-'))
-  defer(t, () => rm(data, { recursive: true }))
-  const address = await startKafka(t, { configs: [`log.dirs=${data}`] })
-  if (!address) return t.skip('Apache Kafka needs a JDK, Maven and its registry')
-  const cluster = await open(t, { brokers: 1, config: {} })
-  const kafka = await connectKafka({ brokers: [address] })
-  defer(t, () => kafka.close())
-  await fill(cluster.kafka())
-  assert.equal((await kafka.importTopic('copy', await cluster.exportTopic('orders'))).offsetsKept, true)
-  const files = await kafka.exportTopic('copy')
-  assert.equal(inShort(files), `${LOG} ABORT`)
-  const index = `copy-0/${FIRST}.txnindex`
-  assert.deepEqual(Buffer.from(files[index]), await readFile(join(data, index)))
-})
+test(
+  "Apache Kafka takes an import with transactions, and an export has Kafka's index of them",
+  { tags: ['tools'] },
+  async (t) => {
+    const data = await mkdtemp(join(tmpdir(), 'tabmq-import-'))
+    defer(t, () => rm(data, { recursive: true }))
+    const address = await startKafka(t, { configs: [`log.dirs=${data}`] })
+    if (!address) return t.skip('Apache Kafka needs a JDK, Maven and its registry')
+    const cluster = await open(t, { brokers: 1, config: {} })
+    const kafka = await connectKafka({ brokers: [address] })
+    defer(t, () => kafka.close())
+    await fill(cluster.kafka())
+    assert.equal((await kafka.importTopic('copy', await cluster.exportTopic('orders'))).offsetsKept, true)
+    const files = await kafka.exportTopic('copy')
+    assert.equal(inShort(files), `${LOG} ABORT`)
+    const index = `copy-0/${FIRST}.txnindex`
+    assert.deepEqual(Buffer.from(files[index]), await readFile(join(data, index)))
+  },
+)

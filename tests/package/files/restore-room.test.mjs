@@ -36,7 +36,7 @@ async function assertRefused(cluster, file, message = /Nothing was deleted/) {
   assert.ok((await cluster.kafka().admin().listTopics()).includes('precious'))
 }
 
-test('only the committed records of transactions need room', async (t) => {
+test('only the committed records of transactions need room', { tags: ['ci'] }, async (t) => {
   const source = await open(t, ALONE)
   const cluster = await open(t, { ...ALONE, memoryBytes: MIB })
   const producer = source.kafka().producer({ transactionalId: 'x' })
@@ -53,16 +53,20 @@ test('only the committed records of transactions need room', async (t) => {
   await assertRefused(cluster, await source.snapshot())
 })
 
-test('records that just fit into the memory are restored, and the limit holds again afterwards', async (t) => {
-  const source = await open(t, ALONE)
-  const cluster = await open(t, { ...ALONE, memoryBytes: MIB })
-  const file = await snapshotOf(source, Array(100).fill(1), 1, 10_300)
-  assert.equal((await cluster.restore(file, RESET)).records, 100)
-  const producer = cluster.kafka().producer({ deliveryTimeout: 500 })
-  await assert.rejects(fill(producer, 1, 0, 10_000), /KAFKA_STORAGE_ERROR|memory is full/)
-  assert.ok(cluster.brokers()[0].storageFull)
-  assert.equal((await cluster.restore(file, RESET)).records, 100)
-})
+test(
+  'records that just fit into the memory are restored, and the limit holds again afterwards',
+  { tags: ['ci'] },
+  async (t) => {
+    const source = await open(t, ALONE)
+    const cluster = await open(t, { ...ALONE, memoryBytes: MIB })
+    const file = await snapshotOf(source, Array(100).fill(1), 1, 10_300)
+    assert.equal((await cluster.restore(file, RESET)).records, 100)
+    const producer = cluster.kafka().producer({ deliveryTimeout: 500 })
+    await assert.rejects(fill(producer, 1, 0, 10_000), /KAFKA_STORAGE_ERROR|memory is full/)
+    assert.ok(cluster.brokers()[0].storageFull)
+    assert.equal((await cluster.restore(file, RESET)).records, 100)
+  },
+)
 
 test('small batches take more memory than their bytes', async (t) => {
   const file = await snapshotOf(await open(t, ALONE), Array(10).fill(100), 1, 930)
@@ -186,29 +190,33 @@ test("the files of jobs are no room in a browser's quota", { timeout: 180_000 },
   assert.deepEqual(found, ['large', 2, 1])
 })
 
-test('an aborted restore tells whether it has deleted the data, and leaves the reason as it is', async (t) => {
-  const cluster = await open(t, ALONE)
-  const file = await snapshotOf(cluster, [1])
-  const timeout = new DOMException('late', 'TimeoutError')
-  for (const given of [undefined, timeout, Object.freeze(new RangeError('mine')), 'text', null])
-    for (const at of ['checking', 'writing']) {
-      const cancel = new AbortController()
-      const onProgress = ({ phase }) => phase === at && cancel.abort(given)
-      const error = await cluster.restore(file, { ...RESET, signal: cancel.signal, onProgress }).then(
-        () => assert.fail('restored'),
-        (error) => error,
-      )
-      const { reason } = cancel.signal
-      assert.equal(reason?.why, undefined)
-      if (at === 'checking') assert.equal(error, reason)
-      else {
-        assert.deepEqual([error.why, error.cause], ['afterReset', reason])
-        assert.match(String(error), /data may be gone/)
-        assert.equal(error.name, reason?.name ?? 'TabmqSnapshotError')
-        if (reason instanceof Error) assert.ok(error instanceof reason.constructor)
+test(
+  'an aborted restore tells whether it has deleted the data, and leaves the reason as it is',
+  { tags: ['ci'] },
+  async (t) => {
+    const cluster = await open(t, ALONE)
+    const file = await snapshotOf(cluster, [1])
+    const timeout = new DOMException('late', 'TimeoutError')
+    for (const given of [undefined, timeout, Object.freeze(new RangeError('mine')), 'text', null])
+      for (const at of ['checking', 'writing']) {
+        const cancel = new AbortController()
+        const onProgress = ({ phase }) => phase === at && cancel.abort(given)
+        const error = await cluster.restore(file, { ...RESET, signal: cancel.signal, onProgress }).then(
+          () => assert.fail('restored'),
+          (error) => error,
+        )
+        const { reason } = cancel.signal
+        assert.equal(reason?.why, undefined)
+        if (at === 'checking') assert.equal(error, reason)
+        else {
+          assert.deepEqual([error.why, error.cause], ['afterReset', reason])
+          assert.match(String(error), /data may be gone/)
+          assert.equal(error.name, reason?.name ?? 'TabmqSnapshotError')
+          if (reason instanceof Error) assert.ok(error instanceof reason.constructor)
+        }
       }
-    }
-})
+  },
+)
 
 test('a cluster that closes during a restore says that its data is deleted', async (t) => {
   const cluster = await open(t, { ...ALONE, dataDir: scratch(t) })

@@ -77,7 +77,7 @@ async function saved(t) {
   return { cluster, before, file, files, changed }
 }
 
-test('a snapshot of more than 65,535 files comes back whole', async (t) => {
+test('a snapshot of more than 65,535 files comes back whole', { tags: ['more'] }, async (t) => {
   const cluster = await open(t, ALONE)
   await create(cluster, 't')
   const producer = cluster.kafka().producer({ batchSize: 700 })
@@ -298,35 +298,39 @@ test('an import refuses files that show a missing segment, unless the checkpoint
   assert.deepEqual(await cluster.kafka().admin().listTopics(), ['t'])
 })
 
-test('the check of a file that inflates to 15 GB can be cancelled, and a late fault is named with its byte', async (t) => {
-  const cluster = await open(t, ALONE)
-  await cluster
-    .kafka()
-    .producer()
-    .send({ topic: 't', compression: 1, messages: [{ value: new Uint8Array(5e6) }] })
-  const path = 't-0/00000000000000000000.log'
-  const { [path]: batch } = await cluster.exportTopic('t')
-  const logOf = (count) => {
-    const log = Buffer.concat(Array(count).fill(batch))
-    for (let n = 0; n < count; n++) log.writeBigInt64BE(BigInt(n), n * batch.length)
-    return log
-  }
-  const abort = new AbortController()
-  const checking = checkTopicFiles({ [path]: logOf(3000) }, { signal: abort.signal })
-  setTimeout(() => abort.abort())
-  await assert.rejects(checking, { name: 'AbortError' })
-  const log = logOf(3)
-  assert.equal((await checkTopicFiles({ [path]: Buffer.concat([log, Buffer.alloc(100)]) })).records, 3)
-  await assert.rejects(checkTopicFiles({ [path]: log.subarray(0, -1) }), {
-    byte: 2 * batch.length,
-    message: /cut short/,
-  })
-  log.writeBigInt64BE(0n, 2 * batch.length)
-  await assert.rejects(checkTopicFiles({ [path]: log }), {
-    byte: 2 * batch.length,
-    message: /at least 2 was expected/,
-  })
-})
+test(
+  'the check of a file that inflates to 15 GB can be cancelled, and a late fault is named with its byte',
+  { tags: ['more'] },
+  async (t) => {
+    const cluster = await open(t, ALONE)
+    await cluster
+      .kafka()
+      .producer()
+      .send({ topic: 't', compression: 1, messages: [{ value: new Uint8Array(5e6) }] })
+    const path = 't-0/00000000000000000000.log'
+    const { [path]: batch } = await cluster.exportTopic('t')
+    const logOf = (count) => {
+      const log = Buffer.concat(Array(count).fill(batch))
+      for (let n = 0; n < count; n++) log.writeBigInt64BE(BigInt(n), n * batch.length)
+      return log
+    }
+    const abort = new AbortController()
+    const checking = checkTopicFiles({ [path]: logOf(3000) }, { signal: abort.signal })
+    setTimeout(() => abort.abort())
+    await assert.rejects(checking, { name: 'AbortError' })
+    const log = logOf(3)
+    assert.equal((await checkTopicFiles({ [path]: Buffer.concat([log, Buffer.alloc(100)]) })).records, 3)
+    await assert.rejects(checkTopicFiles({ [path]: log.subarray(0, -1) }), {
+      byte: 2 * batch.length,
+      message: /cut short/,
+    })
+    log.writeBigInt64BE(0n, 2 * batch.length)
+    await assert.rejects(checkTopicFiles({ [path]: log }), {
+      byte: 2 * batch.length,
+      message: /at least 2 was expected/,
+    })
+  },
+)
 
 test('--load refuses a changed file with one sentence', async (t) => {
   const file = Buffer.from((await saved(t)).file)

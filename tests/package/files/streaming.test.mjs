@@ -55,7 +55,7 @@ test('a stalled download holds up nothing, and its file restores, loads and surv
   assert.equal(loaded.printed.err, '')
 })
 
-test('a download that fails midway breaks off, and its part is refused', async (t) => {
+test('a download that fails midway breaks off, and its part is refused', { tags: ['ci'] }, async (t) => {
   const { post, download, printed } = await filled(t)
   await post('/faults', JSON.stringify({ api: 'Fetch', topic: 'small', error: 'TOPIC_AUTHORIZATION_FAILED' }))
   const pieces = []
@@ -91,31 +91,35 @@ test('a backup that outlasts delete.retention.ms says so when it is taken and wh
   await until('both have warned', () => printed.err.match(/may have deleted keys .*: table\./g)?.length === 2)
 })
 
-test('wrong and oversized files are refused unread, and an old snapshot names its topics without retention', async (t) => {
-  const [huge, other, old] = ['huge', 'other', 'old'].map((name) => join(scratch(t), name))
-  fs.writeFileSync(huge, '')
-  fs.truncateSync(huge, 3e9)
-  fs.writeFileSync(other, zipSync({ 'photo.jpg': strToU8('x') }))
-  for (const [path, reason] of [
-    [huge, 'not a .zip'],
-    [other, 'manifest.json: missing'],
-  ]) {
-    const { printed, closed } = tabmq(t, '--port', '0', '--load', path)
-    assert.deepEqual([(await closed)[0], printed.err.includes(reason)], [2, true], printed.err)
-  }
-  const files = unzipSync(fs.readFileSync(fromRoot('tests/releases/6da9f85/files/snapshot.zip')))
-  const manifest = JSON.parse(strFromU8(files['manifest.json']))
-  delete manifest.topics[0].configs['retention.ms']
-  fs.writeFileSync(old, zipSync({ ...files, 'manifest.json': strToU8(JSON.stringify(manifest)) }))
-  const { url, printed } = await start(t, '--load', old)
-  await until('it warns', () => /keep their records until you set retention\.ms.*: clicks$/m.test(printed.err))
-  for (const [length, first, status] of [
-    [3e9, 'PK', 413],
-    [1e7, 'text', 400],
-  ]) {
-    const upload = request(`${url}/restore`, { method: 'POST', headers: { 'content-length': length } })
-    upload.on('error', () => {}).write(first)
-    assert.equal((await once(upload, 'response'))[0].statusCode, status)
-    upload.destroy()
-  }
-})
+test(
+  'wrong and oversized files are refused unread, and an old snapshot names its topics without retention',
+  { tags: ['ci'] },
+  async (t) => {
+    const [huge, other, old] = ['huge', 'other', 'old'].map((name) => join(scratch(t), name))
+    fs.writeFileSync(huge, '')
+    fs.truncateSync(huge, 3e9)
+    fs.writeFileSync(other, zipSync({ 'photo.jpg': strToU8('x') }))
+    for (const [path, reason] of [
+      [huge, 'not a .zip'],
+      [other, 'manifest.json: missing'],
+    ]) {
+      const { printed, closed } = tabmq(t, '--port', '0', '--load', path)
+      assert.deepEqual([(await closed)[0], printed.err.includes(reason)], [2, true], printed.err)
+    }
+    const files = unzipSync(fs.readFileSync(fromRoot('tests/releases/6da9f85/files/snapshot.zip')))
+    const manifest = JSON.parse(strFromU8(files['manifest.json']))
+    delete manifest.topics[0].configs['retention.ms']
+    fs.writeFileSync(old, zipSync({ ...files, 'manifest.json': strToU8(JSON.stringify(manifest)) }))
+    const { url, printed } = await start(t, '--load', old)
+    await until('it warns', () => /keep their records until you set retention\.ms.*: clicks$/m.test(printed.err))
+    for (const [length, first, status] of [
+      [3e9, 'PK', 413],
+      [1e7, 'text', 400],
+    ]) {
+      const upload = request(`${url}/restore`, { method: 'POST', headers: { 'content-length': length } })
+      upload.on('error', () => {}).write(first)
+      assert.equal((await once(upload, 'response'))[0].statusCode, status)
+      upload.destroy()
+    }
+  },
+)

@@ -82,39 +82,43 @@ test('an effect that runs again gets open queues', { timeout: 120_000 }, async (
   }
 })
 
-test('random orders of sockets and queues leave no STOMP consumer', { timeout: SEEDS * 30_000 }, async (t) => {
-  const cluster = await open(t, ONE_BROKER)
-  const connect = webSocketFactory(cluster)
-  const frames = 'CONNECT\naccept-version:1.2\n\n\0SUBSCRIBE\nid:0\ndestination:/queue/jobs\nreceipt:ready\n\n\0'
-  function subscribe() {
-    const socket = connect()
-    const seen = { socket, text: '' }
-    socket.binaryType = 'arraybuffer'
-    socket.onopen = () => socket.send(frames)
-    socket.onmessage = ({ data }) => (seen.text += new TextDecoder().decode(data))
-    return seen
-  }
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const random = seeded(seed)
-    const closes = []
-    for (let run = 0; run < 6; run++) {
-      const ended = subscribe()
-      if (random(6) === 0) closes.push(openQueues(cluster).then((queues) => queues.close()))
-      for (let left = random(2 ** random(12)); left > 0 && !ended.text.includes('RECEIPT'); left--) await nextTask()
-      ended.socket.close()
+test(
+  'random orders of sockets and queues leave no STOMP consumer',
+  { timeout: SEEDS * 30_000, tags: ['more'] },
+  async (t) => {
+    const cluster = await open(t, ONE_BROKER)
+    const connect = webSocketFactory(cluster)
+    const frames = 'CONNECT\naccept-version:1.2\n\n\0SUBSCRIBE\nid:0\ndestination:/queue/jobs\nreceipt:ready\n\n\0'
+    function subscribe() {
+      const socket = connect()
+      const seen = { socket, text: '' }
+      socket.binaryType = 'arraybuffer'
+      socket.onopen = () => socket.send(frames)
+      socket.onmessage = ({ data }) => (seen.text += new TextDecoder().decode(data))
+      return seen
     }
-    await Promise.all(closes)
-    const live = subscribe()
-    await until(`the last socket subscribes with seed ${seed}`, () => live.text.includes('RECEIPT'))
-    const queues = await openQueues(cluster)
-    const count = async (what) => (await queues.api('GET', `/api/${what}`)).body.length
-    await until(
-      `only the last socket is left with seed ${seed}`,
-      async () => (await count('connections')) === 1 && (await count('consumers')) === 1,
-    )
-    live.socket.close()
-  }
-})
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const random = seeded(seed)
+      const closes = []
+      for (let run = 0; run < 6; run++) {
+        const ended = subscribe()
+        if (random(6) === 0) closes.push(openQueues(cluster).then((queues) => queues.close()))
+        for (let left = random(2 ** random(12)); left > 0 && !ended.text.includes('RECEIPT'); left--) await nextTask()
+        ended.socket.close()
+      }
+      await Promise.all(closes)
+      const live = subscribe()
+      await until(`the last socket subscribes with seed ${seed}`, () => live.text.includes('RECEIPT'))
+      const queues = await openQueues(cluster)
+      const count = async (what) => (await queues.api('GET', `/api/${what}`)).body.length
+      await until(
+        `only the last socket is left with seed ${seed}`,
+        async () => (await count('connections')) === 1 && (await count('consumers')) === 1,
+      )
+      live.socket.close()
+    }
+  },
+)
 
 test('a signal closes an open cluster, unless it is a time limit', async (t) => {
   for (const [name, role] of Object.entries({ AbortError: 'closed', TimeoutError: 'owner' })) {
@@ -158,47 +162,51 @@ const EFFECTS = [
   },
 ]
 
-test('random orders of starts and ends leave no member and no connection', { timeout: SEEDS * 30_000 }, async (t) => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const random = seeded(seed)
-    const cluster = await open(t, ONE_BROKER)
-    const connections = countConnections(cluster)
-    const kafka = cluster.kafka({ logLevel: 0 })
-    const problems = []
-    const expected = (error) =>
-      /abort|stopped|closed|disconnected|has ended/i.test(error) || problems.push(String(error))
-    const tasks = async () => {
-      for (let left = random(2 ** random(14)); left > 0; left--) await nextTask()
-    }
-    async function mount(effect) {
-      for (let run = 0; run < 3 && !cluster.closed.aborted; run++) {
-        let isMounted = true
-        const active = () => isMounted || problems.push('a record went to an effect that was cleaned up')
-        const [start, cleanUp] = effect({ cluster, kafka, active, ending: new AbortController() })
-        const started = start.catch(expected)
-        await Promise.race([tasks(), started])
-        isMounted = false
-        calls.push(started, cleanUp(), cleanUp())
+test(
+  'random orders of starts and ends leave no member and no connection',
+  { timeout: SEEDS * 30_000, tags: ['more'] },
+  async (t) => {
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const random = seeded(seed)
+      const cluster = await open(t, ONE_BROKER)
+      const connections = countConnections(cluster)
+      const kafka = cluster.kafka({ logLevel: 0 })
+      const problems = []
+      const expected = (error) =>
+        /abort|stopped|closed|disconnected|has ended/i.test(error) || problems.push(String(error))
+      const tasks = async () => {
+        for (let left = random(2 ** random(14)); left > 0; left--) await nextTask()
       }
+      async function mount(effect) {
+        for (let run = 0; run < 3 && !cluster.closed.aborted; run++) {
+          let isMounted = true
+          const active = () => isMounted || problems.push('a record went to an effect that was cleaned up')
+          const [start, cleanUp] = effect({ cluster, kafka, active, ending: new AbortController() })
+          const started = start.catch(expected)
+          await Promise.race([tasks(), started])
+          isMounted = false
+          calls.push(started, cleanUp(), cleanUp())
+        }
+      }
+      const calls = []
+      const closesEarly = seed % 4 === 0
+      await Promise.all([...EFFECTS.map(mount), closesEarly && tasks().then(() => cluster.close())])
+      await Promise.all(calls)
+      assert.deepEqual(problems, [], `seed ${seed}`)
+      await until(`no connection is left with seed ${seed}`, () => connections.open.size === 0)
+      if (closesEarly) continue
+      const admin = kafka.admin()
+      const ids = (await admin.listGroups()).groups.map(({ groupId }) => groupId)
+      let left = []
+      await until(
+        () => `${left} have no members with seed ${seed}`,
+        async () => {
+          const { groups } = await admin.describeGroups(ids)
+          left = groups.flatMap(({ groupId, members }) => (members.length > 0 ? groupId : []))
+          return left.length === 0
+        },
+      )
+      await cluster.close()
     }
-    const calls = []
-    const closesEarly = seed % 4 === 0
-    await Promise.all([...EFFECTS.map(mount), closesEarly && tasks().then(() => cluster.close())])
-    await Promise.all(calls)
-    assert.deepEqual(problems, [], `seed ${seed}`)
-    await until(`no connection is left with seed ${seed}`, () => connections.open.size === 0)
-    if (closesEarly) continue
-    const admin = kafka.admin()
-    const ids = (await admin.listGroups()).groups.map(({ groupId }) => groupId)
-    let left = []
-    await until(
-      () => `${left} have no members with seed ${seed}`,
-      async () => {
-        const { groups } = await admin.describeGroups(ids)
-        left = groups.flatMap(({ groupId, members }) => (members.length > 0 ? groupId : []))
-        return left.length === 0
-      },
-    )
-    await cluster.close()
-  }
-})
+  },
+)

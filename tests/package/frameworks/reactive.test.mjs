@@ -24,12 +24,16 @@ const FRAMEWORKS = {
 }
 
 for (const [name, wrap] of Object.entries(FRAMEWORKS)) {
-  test(`each object and each argument works in the state of ${name}`, { timeout: 900_000 }, async (t) => {
-    const { folder, missing } = await bundlers()
-    if (missing) return t.skip(missing)
-    const framework = await import(pathToFileURL(createRequire(join(folder, 'app.js')).resolve(name)).href)
-    const state = (value) => wrap(framework.default ?? framework, value)
-    assert.throws(() => structuredClone(state({})), { name: 'DataCloneError' })
-    await checkCalls(t, state)
-  })
+  test(
+    `each object and each argument works in the state of ${name}`,
+    { timeout: 900_000, tags: ['tools'] },
+    async (t) => {
+      const { folder, missing } = await bundlers()
+      if (missing) return t.skip(missing)
+      const framework = await import(pathToFileURL(createRequire(join(folder, 'app.js')).resolve(name)).href)
+      const state = (value) => wrap(framework.default ?? framework, value)
+      assert.throws(() => structuredClone(state({})), { name: 'DataCloneError' })
+      await checkCalls(t, state)
+    },
+  )
 }

@@ -74,30 +74,34 @@ test('a reload during a request costs no attempt', LIMIT, async (t) => {
   }
 })
 
-test('leaving during a request costs no attempt in WebKit without beforeunload, as on iOS', LIMIT, async (t) => {
-  const webkit = await openWebKit(t)
-  if (!webkit) return
-  const page = `${(await startSite(t, {}, () => ({}))).url}/pages/blank.html`
-  // The upload gets no answer, and the way back to the page takes long enough to store a failure.
-  const server = createServer(({ url }, response) => {
-    if (url === '/back') setTimeout(() => response.writeHead(302, { location: `${page}?again` }).end(), 2500)
-  }).listen(0, '127.0.0.1')
-  defer(t, () => server.close().closeAllConnections())
-  await once(server, 'listening')
-  const slow = `http://127.0.0.1:${Object(server.address()).port}`
+test(
+  'leaving during a request costs no attempt in WebKit without beforeunload, as on iOS',
+  { ...LIMIT, tags: ['tools'] },
+  async (t) => {
+    const webkit = await openWebKit(t)
+    if (!webkit) return
+    const page = `${(await startSite(t, {}, () => ({}))).url}/pages/blank.html`
+    // The upload gets no answer, and the way back to the page takes long enough to store a failure.
+    const server = createServer(({ url }, response) => {
+      if (url === '/back') setTimeout(() => response.writeHead(302, { location: `${page}?again` }).end(), 2500)
+    }).listen(0, '127.0.0.1')
+    defer(t, () => server.close().closeAllConnections())
+    await once(server, 'listening')
+    const slow = `http://127.0.0.1:${Object(server.address()).port}`
 
-  await webkit.navigate(page)
-  const uploading = once(server, 'request')
-  await webkit.execute(`addEventListener('beforeunload', (event) => event.stopImmediatePropagation())
+    await webkit.navigate(page)
+    const uploading = once(server, 'request')
+    await webkit.execute(`addEventListener('beforeunload', (event) => event.stopImmediatePropagation())
     return (${openInPage})({ attempts: 1 }).then(() => {
       jobs.work(() => fetch('${slow}/upload'))
       return jobs.add(1)
     })`)
-  await uploading
-  await webkit.navigate(`${slow}/back`)
-  const counts = await webkit.execute(`return (${openInPage})().then(() => jobs.counts())`)
-  assert.deepEqual(counts, { ...NONE, waiting: 1 })
-})
+    await uploading
+    await webkit.navigate(`${slow}/back`)
+    const counts = await webkit.execute(`return (${openInPage})().then(() => jobs.counts())`)
+    assert.deepEqual(counts, { ...NONE, waiting: 1 })
+  },
+)
 
 test('a download costs attempts as usual, and jobs ask for persistent storage', LIMIT, async (t) => {
   const page = await (await tabOpener(t))()

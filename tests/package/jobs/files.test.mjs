@@ -91,7 +91,7 @@ async function checkFiles(inPage, reload) {
   assert.deepEqual(await inPage(() => globalThis.cluster.destroy().then(() => indexedDB.databases())), [])
 }
 
-test('files outlast a reload, and go with their jobs', LIMIT, async (t) => {
+test('files outlast a reload, and go with their jobs', { ...LIMIT, tags: ['ci'] }, async (t) => {
   const { page } = await openTab(t)
   await page.reload()
   await checkFiles(
@@ -113,7 +113,7 @@ test('files outlast a reload, and go with their jobs', LIMIT, async (t) => {
   }
 })
 
-test('files outlast a reload in Firefox', LIMIT, async (t) => {
+test('files outlast a reload in Firefox', { ...LIMIT, tags: ['tools'] }, async (t) => {
   const site = await startSite(t, {}, () => ({}))
   const firefox = await openFirefox(t)
   await firefox.navigate(`${site.url}/pages/blank.html`)
@@ -121,20 +121,24 @@ test('files outlast a reload in Firefox', LIMIT, async (t) => {
   await checkFiles((run) => firefox.execute('return window.eval(arguments[0])', [`(${run})()`]), firefox.reload)
 })
 
-test('files outlast a reload in WebKit', LIMIT, async (t) => {
+test('files outlast a reload in WebKit', { ...LIMIT, tags: ['tools'] }, async (t) => {
   const webkit = await openOrdinaryWebKit(t)
   if (webkit) await checkFiles((run) => webkit.evaluate(`(${run})()`), webkit.reload)
 })
 
-test('a private window of WebKit keeps files in the journal, up to its limit', LIMIT, async (t) => {
-  const site = await startSite(t)
-  const webkit = await openWebKit(t)
-  if (!webkit) return
-  await webkit.navigate(`${site.url}/pages/blank.html`)
-  await webkit.execute(`return (${openInPage})().then(() => jobs.add({ file: fileOf(1) }))`)
-  await assert.rejects(webkit.execute('return jobs.add(fileOf(2, 17e6))'), /can't be read or stored/)
-  assert.deepEqual(await webkit.execute(`return (${workOff})()`), ['1-100000.jpg'])
-})
+test(
+  'a private window of WebKit keeps files in the journal, up to its limit',
+  { ...LIMIT, tags: ['tools'] },
+  async (t) => {
+    const site = await startSite(t)
+    const webkit = await openWebKit(t)
+    if (!webkit) return
+    await webkit.navigate(`${site.url}/pages/blank.html`)
+    await webkit.execute(`return (${openInPage})().then(() => jobs.add({ file: fileOf(1) }))`)
+    await assert.rejects(webkit.execute('return jobs.add(fileOf(2, 17e6))'), /can't be read or stored/)
+    assert.deepEqual(await webkit.execute(`return (${workOff})()`), ['1-100000.jpg'])
+  },
+)
 
 test('a snapshot and a salvage carry the files, also into Node', LIMIT, async (t) => {
   const { page } = await openTab(t)
@@ -174,7 +178,7 @@ test('a migration from the running cluster says that the files would stay behind
   assert.match(leftOut, /the files of 1 job .* would stay behind/)
 })
 
-test('a lost or damaged file fails only its own job, and a snapshot', LIMIT, async (t) => {
+test('a lost or damaged file fails only its own job, and a snapshot', { ...LIMIT, tags: ['ci'] }, async (t) => {
   const profile = await temporaryProfile(t)
   const { site, browser, page } = await openTab(t, { profile, engine: 'LevelDB' })
   const sizes = { row: 111_111, file: 222_222, bit: 333_333, piece: 17e6, kept: 444_444 }

@@ -191,7 +191,7 @@ test('answers of a server', { timeout: 180_000 }, async (t) => {
   })
 })
 
-test('a handler that never ends gives up its place after any abort', { timeout: 60_000 }, async (t) => {
+test('a handler that never ends gives up its place after any abort', { timeout: 60_000, tags: ['more'] }, async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
   const ends = {
     timeout: [{ timeout: 10 }, () => {}],
@@ -235,26 +235,30 @@ test("a handler from before a reset does not finish the next test's job of the s
   }
 })
 
-test("a reset and the cluster's close don't wait for a handler that never ends", { timeout: 60_000 }, async (t) => {
-  const warn = t.mock.method(console, 'warn', () => {})
-  const cluster = await open(t, { brokers: 1 })
-  const jobs = await openJobs(cluster, 'stuck')
-  const signals = []
-  const worker = jobs.work(({ signal }) => new Promise(() => signals.push(signal)))
-  for (const [at, end] of [
-    () => cluster.reset(),
-    () => cluster.reset({ keepDefinitions: true }),
-    () => cluster.close(),
-  ].entries()) {
-    await jobs.add(at)
-    await until(`job ${at} runs`, () => signals[at])
-    await end()
-  }
-  await Promise.all([worker.close(), jobs.close()])
-  assert.ok(signals.every(({ aborted }) => aborted))
-  // A worker warns when it has waited for a handler in vain.
-  assert.deepEqual(
-    warn.mock.calls.map((call) => call.arguments[0]),
-    [],
-  )
-})
+test(
+  "a reset and the cluster's close don't wait for a handler that never ends",
+  { timeout: 60_000, tags: ['more'] },
+  async (t) => {
+    const warn = t.mock.method(console, 'warn', () => {})
+    const cluster = await open(t, { brokers: 1 })
+    const jobs = await openJobs(cluster, 'stuck')
+    const signals = []
+    const worker = jobs.work(({ signal }) => new Promise(() => signals.push(signal)))
+    for (const [at, end] of [
+      () => cluster.reset(),
+      () => cluster.reset({ keepDefinitions: true }),
+      () => cluster.close(),
+    ].entries()) {
+      await jobs.add(at)
+      await until(`job ${at} runs`, () => signals[at])
+      await end()
+    }
+    await Promise.all([worker.close(), jobs.close()])
+    assert.ok(signals.every(({ aborted }) => aborted))
+    // A worker warns when it has waited for a handler in vain.
+    assert.deepEqual(
+      warn.mock.calls.map((call) => call.arguments[0]),
+      [],
+    )
+  },
+)

@@ -35,7 +35,7 @@ test('a backlog of busy handlers leaves the page alive, and is handled once', OP
   assert.ok(commitsMeanwhile > 1 && heartbeatsMeanwhile > 1, `${commitsMeanwhile}, ${heartbeatsMeanwhile}`)
 })
 
-test('a second tab in the middle of a batch loses no record', OPTIONS, async (t) => {
+test('a second tab in the middle of a batch loses no record', { ...OPTIONS, tags: ['ci'] }, async (t) => {
   const openTab = await start(t, 3)
   const first = await openTab()
   await first('consume', { inBatches: true, waitMs: 200 })
@@ -50,7 +50,7 @@ test('a second tab in the middle of a batch loses no record', OPTIONS, async (t)
   assert.deepEqual([handled.length, new Set(handled).size], [120, 120])
 })
 
-test('after a reload a group reads what was sent since it first began', OPTIONS, async (t) => {
+test('after a reload a group reads what was sent since it first began', { ...OPTIONS, tags: ['ci'] }, async (t) => {
   const shop = await (await start(t, 2))()
   await shop('send', { count: 3 })
   await shop('consume', {})

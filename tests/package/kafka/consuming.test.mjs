@@ -58,7 +58,7 @@ test(
 
 test(
   'a topic is followed without a group: from its end or its beginning, in all partitions',
-  { timeout: 120_000 },
+  { timeout: 120_000, tags: ['quick'] },
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)

@@ -45,20 +45,24 @@ for (const [topic, partitions] of Object.entries(TOPICS)) {
     'share consumer': () => cluster.kafka().shareConsumer({ groupId: `${topic}-workers`, maxRecords: 500 }),
   }
   for (const [kind, make] of Object.entries(consumers))
-    test(`a ${kind} gets each record of ${partitions} partitions once, within the cap`, async () => {
-      const consumer = make()
-      /** @type {string[]} */
-      const seen = []
-      await consumer.subscribe({ topics: [topic], fromBeginning: true })
-      await consumer.run({
-        async eachMessage({ partition, message }) {
-          if (message.value.length === RECORD_BYTES) seen.push(`${partition} ${message.offset}`)
-        },
-      })
-      await until('all records have come', () => seen.length >= RECORDS)
-      await consumer.disconnect()
-      assert.deepEqual(seen.sort(), all(partitions))
-    })
+    test(
+      `a ${kind} gets each record of ${partitions} partitions once, within the cap`,
+      { tags: ['more'] },
+      async () => {
+        const consumer = make()
+        /** @type {string[]} */
+        const seen = []
+        await consumer.subscribe({ topics: [topic], fromBeginning: true })
+        await consumer.run({
+          async eachMessage({ partition, message }) {
+            if (message.value.length === RECORD_BYTES) seen.push(`${partition} ${message.offset}`)
+          },
+        })
+        await until('all records have come', () => seen.length >= RECORDS)
+        await consumer.disconnect()
+        assert.deepEqual(seen.sort(), all(partitions))
+      },
+    )
 }
 
 test('a share consumer that stops releases the records that it has not decoded', async () => {

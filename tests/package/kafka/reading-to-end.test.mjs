@@ -185,7 +185,7 @@ test('a consumer reads to the end', async (t) => {
   })
 })
 
-test('a consumer that reads to the end fails if its broker stays down', async (t) => {
+test('a consumer that reads to the end fails if its broker stays down', { tags: ['more'] }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, topics: ['orders:1'] })
   const kafka = cluster.kafka({ requestTimeout: 2000, logLevel: 0 })
   for (let round = 0; round < 8; round++) await sendTo(cluster.kafka().producer(), 'orders', 'x')

@@ -120,7 +120,7 @@ test('a program hears of each record that is given up, and of no other', async (
   ])
 })
 
-test('a loop hears of them too, with the topic of their dead letters', async (t) => {
+test('a loop hears of them too, with the topic of their dead letters', { tags: ['more'] }, async (t) => {
   const { worker, givenUp } = await start(t, ['rejected', 'left'], { 'errors.deadletterqueue.topic.name': 'dlq.tasks' })
   for await (const { message, deliveryCount } of worker) {
     await worker.acknowledge(message, message.value.text() === 'rejected' ? 'reject' : 'release')

@@ -36,7 +36,7 @@ async function withTasks(t, tasks) {
 }
 
 for (const profile of ['lab', 'kafka'])
-  test(`a new group gets the records that are sent right after run: ${profile}`, async (t) => {
+  test(`a new group gets the records that are sent right after run: ${profile}`, { tags: ['ci'] }, async (t) => {
     const { worker, send } = await start(t, { profile })
     let handled = 0
     await worker.run({ eachMessage: async () => void handled++ })
@@ -44,16 +44,20 @@ for (const profile of ['lab', 'kafka'])
     await until('all are handled', () => handled === 3)
   })
 
-test('a consumer that stops after each task does not use up the deliveries of the others', async (t) => {
-  const { worker } = await withTasks(t, 9)
-  for (let round = 0; round < 6; round++) {
-    for await (const { message, deliveryCount } of worker) {
-      assert.equal(deliveryCount, 1)
-      await worker.acknowledge(message, 'accept')
-      break
+test(
+  'a consumer that stops after each task does not use up the deliveries of the others',
+  { tags: ['quick'] },
+  async (t) => {
+    const { worker } = await withTasks(t, 9)
+    for (let round = 0; round < 6; round++) {
+      for await (const { message, deliveryCount } of worker) {
+        assert.equal(deliveryCount, 1)
+        await worker.acknowledge(message, 'accept')
+        break
+      }
     }
-  }
-})
+  },
+)
 
 /**
  * A member that has reserved all ten tasks of a partition, and works on the first.

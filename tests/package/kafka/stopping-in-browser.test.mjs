@@ -7,7 +7,7 @@ import { startSite } from '../../support/browser.mjs'
 for (const [name, open] of Object.entries(BROWSERS)) {
   test(
     `in ${name} a handler's record is committed, whether the handler or the program stops the consumer`,
-    { timeout: 180_000 },
+    { timeout: 180_000, tags: name === 'Chromium' ? [] : ['tools'] },
     async (t) => {
       const site = await startSite(t)
       const browser = await open(t)

@@ -186,56 +186,61 @@ async function readToLast(kafka, readUncommitted) {
 
 // kafkajs speaks an older version of EndTxn, which has another error for a fenced producer (KIP-588).
 for (const [library, fenced] of Object.entries({ tabmq: 'PRODUCER_FENCED', kafkajs: 'INVALID_PRODUCER_EPOCH' }))
-  test(`records and offsets of a transaction become visible together or never, to both kinds of consumer: ${library}`, async (t) => {
-    const cluster = await open(t)
-    const libraries = {
-      tabmq: cluster.kafka(),
-      kafkajs: kafkajs(cluster.bootstrapServers(), { socketFactory: cluster.socketFactory() }),
-    }
-    async function connected(client) {
-      defer(t, () => client.disconnect())
-      await client.connect()
-      return client
-    }
-    const kafka = libraries[library]
-    const newProducer = () =>
-      connected(kafka.producer({ transactionalId: 'a', maxInFlightRequests: 1, idempotent: true }))
-    const admin = await connected(kafka.admin())
-    await admin.createTopics({ topics: [{ topic: 'out', numPartitions: 1 }] })
-    const committed = async () => (await admin.fetchOffsets({ groupId: 'g', topics: ['out'] }))[0].partitions[0].offset
-    const producer = await newProducer()
+  test(
+    `records and offsets of a transaction become visible together or never, to both kinds of consumer: ${library}`,
+    { tags: ['ci'] },
+    async (t) => {
+      const cluster = await open(t)
+      const libraries = {
+        tabmq: cluster.kafka(),
+        kafkajs: kafkajs(cluster.bootstrapServers(), { socketFactory: cluster.socketFactory() }),
+      }
+      async function connected(client) {
+        defer(t, () => client.disconnect())
+        await client.connect()
+        return client
+      }
+      const kafka = libraries[library]
+      const newProducer = () =>
+        connected(kafka.producer({ transactionalId: 'a', maxInFlightRequests: 1, idempotent: true }))
+      const admin = await connected(kafka.admin())
+      await admin.createTopics({ topics: [{ topic: 'out', numPartitions: 1 }] })
+      const committed = async () =>
+        (await admin.fetchOffsets({ groupId: 'g', topics: ['out'] }))[0].partitions[0].offset
+      const producer = await newProducer()
 
-    const first = await producer.transaction()
-    await assert.rejects(async () => producer.transaction(), { name: 'KafkaJSNonRetriableError' })
-    await sendTo(first, 'out', 'first')
-    await first.sendOffsets({
-      consumerGroupId: 'g',
-      topics: [{ topic: 'out', partitions: [{ partition: 0, offset: '7' }] }],
-    })
-    assert.equal(await committed(), '-1')
-    await first.commit()
-    await until('the offset of the transaction', async () => (await committed()) === '7')
-    await assert.rejects(async () => sendTo(first, 'out', 'too late'), { name: 'KafkaJSNonRetriableError' })
+      const first = await producer.transaction()
+      await assert.rejects(async () => producer.transaction(), { name: 'KafkaJSNonRetriableError' })
+      await sendTo(first, 'out', 'first')
+      await first.sendOffsets({
+        consumerGroupId: 'g',
+        topics: [{ topic: 'out', partitions: [{ partition: 0, offset: '7' }] }],
+      })
+      assert.equal(await committed(), '-1')
+      await first.commit()
+      await until('the offset of the transaction', async () => (await committed()) === '7')
+      await assert.rejects(async () => sendTo(first, 'out', 'too late'), { name: 'KafkaJSNonRetriableError' })
 
-    const aborted = await producer.transaction()
-    await sendTo(aborted, 'out', 'aborted')
-    await aborted.abort()
-    await sendTo(producer, 'out', 'outside')
+      const aborted = await producer.transaction()
+      await sendTo(aborted, 'out', 'aborted')
+      await aborted.abort()
+      await sendTo(producer, 'out', 'outside')
 
-    const old = await producer.transaction()
-    await sendTo(old, 'out', 'fenced')
-    const last = await (await newProducer()).transaction()
-    await assert.rejects(old.commit(), { type: fenced })
-    await sendTo(last, 'out', 'last')
-    await last.commit()
-    assert.deepEqual([first.isActive(), last.isActive()], [false, false])
+      const old = await producer.transaction()
+      await sendTo(old, 'out', 'fenced')
+      const last = await (await newProducer()).transaction()
+      await assert.rejects(old.commit(), { type: fenced })
+      await sendTo(last, 'out', 'last')
+      await last.commit()
+      assert.deepEqual([first.isActive(), last.isActive()], [false, false])
 
-    for (const [name, reader] of Object.entries(libraries)) {
-      const [visible, all] = await Promise.all([readToLast(reader, false), readToLast(reader, true)])
-      assert.deepEqual(visible, ['first', 'outside', 'last'], name)
-      assert.deepEqual(all, ['first', 'aborted', 'outside', 'fenced', 'last'], name)
-    }
-  })
+      for (const [name, reader] of Object.entries(libraries)) {
+        const [visible, all] = await Promise.all([readToLast(reader, false), readToLast(reader, true)])
+        assert.deepEqual(visible, ['first', 'outside', 'last'], name)
+        assert.deepEqual(all, ['first', 'aborted', 'outside', 'fenced', 'last'], name)
+      }
+    },
+  )
 
 test('a forced disconnect aborts the open transaction, and does not wait for a broker that is paused', async (t) => {
   const { cluster, kafka, results } = await start(t)

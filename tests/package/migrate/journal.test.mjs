@@ -75,52 +75,56 @@ test('queues move without the permission for the transactional id, with a warnin
   await (await channelOf(t, await serve())).checkQueue('moved')
 })
 
-test('queues go on where they were, also after interruptions, and a rerun brings back no acked message', async (t) => {
-  const { source, target, channel, queues, run, serve, ack } = await sides(t)
-  await source.send('jobs', ...numbers(8))
-  await source.admin.deleteTopicRecords({ topic: 'jobs', partitions: [{ partition: 0, offset: '2' }] })
-  await channel.assertQueue('work', { arguments: { 'x-kafka-topic': 'jobs' } })
-  await until('the queue has the records', async () => (await counts(queues)).work === 6)
-  await publish(channel, 'orders', numbers(10))
-  await ack('work', 3)
-  await ack('orders', 4)
+test(
+  'queues go on where they were, also after interruptions, and a rerun brings back no acked message',
+  { tags: ['ci'] },
+  async (t) => {
+    const { source, target, channel, queues, run, serve, ack } = await sides(t)
+    await source.send('jobs', ...numbers(8))
+    await source.admin.deleteTopicRecords({ topic: 'jobs', partitions: [{ partition: 0, offset: '2' }] })
+    await channel.assertQueue('work', { arguments: { 'x-kafka-topic': 'jobs' } })
+    await until('the queue has the records', async () => (await counts(queues)).work === 6)
+    await publish(channel, 'orders', numbers(10))
+    await ack('work', 3)
+    await ack('orders', 4)
 
-  const plan = await run({ dryRun: true })
-  assert.deepEqual(journalOf(plan), {
-    kind: 'journal',
-    name: '__queues',
-    action: 'create',
-    counts: { queues: 2, messages: 9 },
-  })
-  await assert.rejects(target.admin.describeTopics({ topics: ['__queues'] }), { type: 'UNKNOWN_TOPIC_OR_PARTITION' })
-  for (const [step, phase] of [
-    ['topics', 'copying'],
-    ['queues', 'verifying'],
-  ]) {
-    await assert.rejects(run(interruptedAt(step, phase)), /killed/)
-    await assert.rejects(serve(), HALF_MOVED)
-  }
-  assert.equal(journalOf(await run())?.action, 'resume')
+    const plan = await run({ dryRun: true })
+    assert.deepEqual(journalOf(plan), {
+      kind: 'journal',
+      name: '__queues',
+      action: 'create',
+      counts: { queues: 2, messages: 9 },
+    })
+    await assert.rejects(target.admin.describeTopics({ topics: ['__queues'] }), { type: 'UNKNOWN_TOPIC_OR_PARTITION' })
+    for (const [step, phase] of [
+      ['topics', 'copying'],
+      ['queues', 'verifying'],
+    ]) {
+      await assert.rejects(run(interruptedAt(step, phase)), /killed/)
+      await assert.rejects(serve(), HALF_MOVED)
+    }
+    assert.equal(journalOf(await run())?.action, 'resume')
 
-  // Until a server starts, the target follows the source.
-  await ack('orders', 1)
-  await publish(channel, 'orders', ['10'])
-  assert.deepEqual(journalOf(await run())?.counts, { queues: 2, messages: 9 })
-  const end = async () => (await target.admin.fetchTopicOffsets('__queues'))[0].high
-  await queues.kill()
-  await run()
-  const moved = await end()
-  assert.equal(journalOf(await run())?.action, 'none')
-  assert.equal(await end(), moved)
+    // Until a server starts, the target follows the source.
+    await ack('orders', 1)
+    await publish(channel, 'orders', ['10'])
+    assert.deepEqual(journalOf(await run())?.counts, { queues: 2, messages: 9 })
+    const end = async () => (await target.admin.fetchTopicOffsets('__queues'))[0].high
+    await queues.kill()
+    await run()
+    const moved = await end()
+    assert.equal(journalOf(await run())?.action, 'none')
+    assert.equal(await end(), moved)
 
-  const served = await channelOf(t, await serve())
-  await target.send('jobs', 'new')
-  await until('the queue has the new record', async () => (await served.checkQueue('work')).messageCount >= 4)
-  assert.deepEqual(await drain(served, 'work'), ['5', '6', '7', 'new'])
-  await ack('orders', 2, served)
-  await assert.rejects(run({ topics: [] }), /has \d messages in the source, but has \d messages on the target/)
-  assert.deepEqual(await drain(served, 'orders'), ['7', '8', '9', '10'])
-})
+    const served = await channelOf(t, await serve())
+    await target.send('jobs', 'new')
+    await until('the queue has the new record', async () => (await served.checkQueue('work')).messageCount >= 4)
+    assert.deepEqual(await drain(served, 'work'), ['5', '6', '7', 'new'])
+    await ack('orders', 2, served)
+    await assert.rejects(run({ topics: [] }), /has \d messages in the source, but has \d messages on the target/)
+    assert.deepEqual(await drain(served, 'orders'), ['7', '8', '9', '10'])
+  },
+)
 
 test("a later snapshot replaces an earlier one's queues once the journal is deleted, as the refusal says", async (t) => {
   const { source, target, channel, run, serve, ack } = await sides(t)

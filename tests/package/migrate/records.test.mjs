@@ -111,76 +111,88 @@ async function interrupt(options, api = 'Produce', afterRequests = 0) {
  */
 const randomFrom = (seed) => (bound) => (seed = (seed * 48271) % 2147483647) % bound
 
-test('a random log that is interrupted again and again has each committed record once, and groups go on at the same record', async () => {
-  const topic = 'random'
-  const { from, to, source, options } = await setUp(topic, { 'max.message.bytes': '700', 'retention.ms': '-1' })
-  const random = randomFrom(55)
-  const plain = source.producer()
-  const shop = source.producer({ transactionalId: 'shop' })
-  let count = 0
-  /** @param {number} batches */
-  const fill = async (batches) => {
-    for (let n = 0; n < batches; n++) {
-      const kind = /** @type {const} */ (['send', 'commit', 'abort'])[random(3)]
-      const messages = Array.from({ length: 1 + random(3) }, () => ({
-        key: random(4) ? `key ${random(5)}` : null,
-        value: kind === 'abort' ? 'aborted' : random(8) ? `${count++} ${'x'.repeat(random(120))}` : null,
-        headers: random(2) ? { tags: ['b', 'a', 'b'], none: null } : {},
-        timestamp: 1_600_000_000_000 + random(1000),
-      }))
-      const batch = { topic, messages, compression: Object.values(CompressionTypes)[random(2) * random(5)] }
-      if (kind === 'send') await plain.send(batch)
-      else {
-        const transaction = await shop.transaction()
-        await transaction.send(batch)
-        await plain.send({ topic, messages: [{ value: 'between' }] })
-        await transaction[kind]()
+test(
+  'a random log that is interrupted again and again has each committed record once, and groups go on at the same record',
+  { tags: ['quick'] },
+  async () => {
+    const topic = 'random'
+    const { from, to, source, options } = await setUp(topic, { 'max.message.bytes': '700', 'retention.ms': '-1' })
+    const random = randomFrom(55)
+    const plain = source.producer()
+    const shop = source.producer({ transactionalId: 'shop' })
+    let count = 0
+    /** @param {number} batches */
+    const fill = async (batches) => {
+      for (let n = 0; n < batches; n++) {
+        const kind = /** @type {const} */ (['send', 'commit', 'abort'])[random(3)]
+        const messages = Array.from({ length: 1 + random(3) }, () => ({
+          key: random(4) ? `key ${random(5)}` : null,
+          value: kind === 'abort' ? 'aborted' : random(8) ? `${count++} ${'x'.repeat(random(120))}` : null,
+          headers: random(2) ? { tags: ['b', 'a', 'b'], none: null } : {},
+          timestamp: 1_600_000_000_000 + random(1000),
+        }))
+        const batch = { topic, messages, compression: Object.values(CompressionTypes)[random(2) * random(5)] }
+        if (kind === 'send') await plain.send(batch)
+        else {
+          const transaction = await shop.transaction()
+          await transaction.send(batch)
+          await plain.send({ topic, messages: [{ value: 'between' }] })
+          await transaction[kind]()
+        }
       }
     }
-  }
-  for (let round = 0; round < 2; round++) {
-    await fill(8)
-    assert.ok(await interrupt(options, 'OffsetCommit'))
-    // A run's first batch is sent alone, and the later ones together.
-    for (let n = 0; n < 2; n++) assert.ok(await interrupt(options, 'Produce'))
-    for (let isLeft = true; isLeft;) isLeft = await interrupt(options, 'Produce', 1)
-  }
-  const committed = (await recordsOf(from, topic)).filter(({ value }) => value !== 'aborted')
-  assert.deepEqual(
-    (await recordsOf(to, topic)).map(({ offset, content }) => [offset, content]),
-    committed.map(({ content }, at) => [at, content]),
-  )
-  // The source's retention must not move the offsets of the remaining records.
-  const start = committed[3].offset
-  await source.admin().deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: String(start) }] })
-  const offsets = Array.from({ length: 12 }, (_, n) => (n > 0 ? start + random(committed.at(-1).offset - start) : 0))
-  offsets.push(Number((await source.admin().fetchTopicOffsets(topic))[0].high))
-  for (const [n, offset] of offsets.entries())
-    await source
-      .admin()
-      .setOffsets({ groupId: `random-${n}`, topic, partitions: [{ partition: 0, offset: String(offset) }] })
-  await assert.rejects(migrate(options), /deleted records that the target still has, below offset 3 of partition 0/)
-  assert.equal((await migrate({ ...options, allowLoss: true })).copied.records, 0)
-  for (const [n, offset] of offsets.entries()) {
-    const [found] = await offsetsOf(to, `random-${n}`, topic)
-    assert.equal(Number(found.offset), committed.filter((record) => record.offset < offset).length, `offset ${offset}`)
-  }
-})
+    for (let round = 0; round < 2; round++) {
+      await fill(8)
+      assert.ok(await interrupt(options, 'OffsetCommit'))
+      // A run's first batch is sent alone, and the later ones together.
+      for (let n = 0; n < 2; n++) assert.ok(await interrupt(options, 'Produce'))
+      for (let isLeft = true; isLeft;) isLeft = await interrupt(options, 'Produce', 1)
+    }
+    const committed = (await recordsOf(from, topic)).filter(({ value }) => value !== 'aborted')
+    assert.deepEqual(
+      (await recordsOf(to, topic)).map(({ offset, content }) => [offset, content]),
+      committed.map(({ content }, at) => [at, content]),
+    )
+    // The source's retention must not move the offsets of the remaining records.
+    const start = committed[3].offset
+    await source.admin().deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: String(start) }] })
+    const offsets = Array.from({ length: 12 }, (_, n) => (n > 0 ? start + random(committed.at(-1).offset - start) : 0))
+    offsets.push(Number((await source.admin().fetchTopicOffsets(topic))[0].high))
+    for (const [n, offset] of offsets.entries())
+      await source
+        .admin()
+        .setOffsets({ groupId: `random-${n}`, topic, partitions: [{ partition: 0, offset: String(offset) }] })
+    await assert.rejects(migrate(options), /deleted records that the target still has, below offset 3 of partition 0/)
+    assert.equal((await migrate({ ...options, allowLoss: true })).copied.records, 0)
+    for (const [n, offset] of offsets.entries()) {
+      const [found] = await offsetsOf(to, `random-${n}`, topic)
+      assert.equal(
+        Number(found.offset),
+        committed.filter((record) => record.offset < offset).length,
+        `offset ${offset}`,
+      )
+    }
+  },
+)
 
-test('migrations that run at once, lost responses and refused requests write no record twice', async (t) => {
-  const topic = 'raced'
-  const { from, to, source, options } = await setUp(topic, { 'max.message.bytes': '1000' }, 2)
-  await migrate(options)
-  const messages = Array.from({ length: 600 }, (_, n) => ({ partition: n % 2, value: `${n}`.padEnd(200) }))
-  await source.producer({ batchSize: 900 }).send({ topic, messages })
-  to.injectFault({ api: 'Produce', topic, loseResponse: true, count: 2 })
-  to.injectFault({ api: 'Produce', topic, error: 'NOT_ENOUGH_REPLICAS', count: 2 })
-  const kafka = await connectKafka({ brokers: await to.listen(), logLevel: logLevel.NOTHING })
-  t.after(() => kafka.close())
-  await Promise.all([migrate(options), migrate({ ...options, to: kafka }), migrate(options)])
-  for (const partition of [0, 1])
-    assert.deepEqual(await recordsOf(to, topic, partition), await recordsOf(from, topic, partition))
-})
+test(
+  'migrations that run at once, lost responses and refused requests write no record twice',
+  { tags: ['ci'] },
+  async (t) => {
+    const topic = 'raced'
+    const { from, to, source, options } = await setUp(topic, { 'max.message.bytes': '1000' }, 2)
+    await migrate(options)
+    const messages = Array.from({ length: 600 }, (_, n) => ({ partition: n % 2, value: `${n}`.padEnd(200) }))
+    await source.producer({ batchSize: 900 }).send({ topic, messages })
+    to.injectFault({ api: 'Produce', topic, loseResponse: true, count: 2 })
+    to.injectFault({ api: 'Produce', topic, error: 'NOT_ENOUGH_REPLICAS', count: 2 })
+    const kafka = await connectKafka({ brokers: await to.listen(), logLevel: logLevel.NOTHING })
+    t.after(() => kafka.close())
+    await Promise.all([migrate(options), migrate({ ...options, to: kafka }), migrate(options)])
+    for (const partition of [0, 1])
+      assert.deepEqual(await recordsOf(to, topic, partition), await recordsOf(from, topic, partition))
+  },
+)
 
 test('a resume is exact although the source has deleted the last copied records, which are all equal', async () => {
   const topic = 'equal'

@@ -32,7 +32,7 @@ test('what a later snapshot lacks is a conflict, and what another source has mov
   await move(source)
 })
 
-test('a rerun', async (t) => {
+test('a rerun', { tags: ['quick'] }, async (t) => {
   const config = { 'log.cleaner.backoff.ms': 20, 'log.retention.check.interval.ms': 50 }
   const [source, target] = await Promise.all([side(t, { config }), side(t, { config })])
   const move = (topic, options) => migrate({ from: source.cluster, to: target.cluster, topics: [topic], ...options })

@@ -35,30 +35,34 @@ async function shop(t, options) {
   return cluster
 }
 
-test('a snapshot is the same source as bytes, as a file and packed again, and only a later one continues it', async (t) => {
-  const cluster = await shop(t, { config: { 'log.retention.ms': 3_600_000 } })
-  const to = await openOne(t)
-  const bytes = await cluster.snapshot()
-  const { copied, warnings } = await migrate({ from: bytes, to })
-  assert.match(warnings.join('\n'), /A snapshot has no broker configs/)
-  assert.deepEqual([copied.records, (await contentsOf(to)).topics.orders.configs['retention.ms']], [2, '3600000'])
-  const deflated = zipSync({ backup: unzipSync(bytes) }, { level: 1 })
-  for (const file of [bytes, deflated]) assert.equal((await migrate({ from: saved(t, file), to })).copied.records, 0)
+test(
+  'a snapshot is the same source as bytes, as a file and packed again, and only a later one continues it',
+  { tags: ['ci'] },
+  async (t) => {
+    const cluster = await shop(t, { config: { 'log.retention.ms': 3_600_000 } })
+    const to = await openOne(t)
+    const bytes = await cluster.snapshot()
+    const { copied, warnings } = await migrate({ from: bytes, to })
+    assert.match(warnings.join('\n'), /A snapshot has no broker configs/)
+    assert.deepEqual([copied.records, (await contentsOf(to)).topics.orders.configs['retention.ms']], [2, '3600000'])
+    const deflated = zipSync({ backup: unzipSync(bytes) }, { level: 1 })
+    for (const file of [bytes, deflated]) assert.equal((await migrate({ from: saved(t, file), to })).copied.records, 0)
 
-  await sendTo(cluster.kafka().producer(), 'orders', 'third')
-  assert.equal((await migrate({ from: await cluster.snapshot(), to })).copied.records, 1)
-  // The next snapshot lacks the first records, so it has other offsets.
-  await sendTo(cluster.kafka().producer(), 'orders', 'fourth', 'fifth')
-  await cluster
-    .kafka()
-    .admin()
-    .deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '2' }] })
-  await assert.rejects(
-    migrate({ from: await cluster.snapshot(), to }),
-    ({ plan }) => plan?.conflicts[0].name === 'orders',
-  )
-  assert.deepEqual([await valuesIn(to, 'orders'), temporaryFolders()], [['first', 'second', 'third'], []])
-})
+    await sendTo(cluster.kafka().producer(), 'orders', 'third')
+    assert.equal((await migrate({ from: await cluster.snapshot(), to })).copied.records, 1)
+    // The next snapshot lacks the first records, so it has other offsets.
+    await sendTo(cluster.kafka().producer(), 'orders', 'fourth', 'fifth')
+    await cluster
+      .kafka()
+      .admin()
+      .deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '2' }] })
+    await assert.rejects(
+      migrate({ from: await cluster.snapshot(), to }),
+      ({ plan }) => plan?.conflicts[0].name === 'orders',
+    )
+    assert.deepEqual([await valuesIn(to, 'orders'), temporaryFolders()], [['first', 'second', 'third'], []])
+  },
+)
 
 test("a later snapshot and its cluster advance a group, but replace no application's offset", async (t) => {
   const [source, target] = await Promise.all([side(t), side(t)])
@@ -134,7 +138,7 @@ test('a large segment is read in pieces, without its aborted records, and a grou
   assert.deepEqual((await contentsOf(to)).groups.readers, ['orders-0 6'])
 })
 
-test('the snapshots of all releases and a salvaged one arrive as restore makes them', async (t) => {
+test('the snapshots of all releases and a salvaged one arrive as restore makes them', { tags: ['ci'] }, async (t) => {
   const dataDir = scratch(t)
   await (await shop(t, { dataDir })).close()
   const released = ['6da9f85', 'd79f899', '3576a2af'].map((name) =>

@@ -15,29 +15,33 @@ const node = (...options) => execFileSync(process.execPath, options, { timeout: 
 const blockedFor = (addresses) =>
   JSON.parse(node(fromRoot('tests/package/node/blocked-clients.mjs'), JSON.stringify(addresses)))
 
-test('each port answers a command that the test runs with execFileSync, also after a reset', async (t) => {
-  const cluster = await open(t)
-  const brokers = await cluster.listen({
-    amqpPort: 0,
-    managementPort: 0,
-    stompPort: 0,
-    stompWsPort: 0,
-    openwirePort: 0,
-  })
-  const { amqpUrl, managementUrl, stompUrl, stompWsUrl, openwireUrl } = brokers
-  const all = { brokers, amqpUrl, managementUrl, stompUrl, stompWsUrl, openwireUrl }
-  const expected = {
-    offset: '0',
-    amqp: 'apples',
-    management: 200,
-    stomp: 'CONNECTED',
-    stompWs: 'CONNECTED',
-    openwire: 'ActiveMQ',
-  }
-  assert.deepEqual(blockedFor(all), expected)
-  await cluster.reset()
-  assert.deepEqual(blockedFor(all), expected)
-})
+test(
+  'each port answers a command that the test runs with execFileSync, also after a reset',
+  { tags: ['ci'] },
+  async (t) => {
+    const cluster = await open(t)
+    const brokers = await cluster.listen({
+      amqpPort: 0,
+      managementPort: 0,
+      stompPort: 0,
+      stompWsPort: 0,
+      openwirePort: 0,
+    })
+    const { amqpUrl, managementUrl, stompUrl, stompWsUrl, openwireUrl } = brokers
+    const all = { brokers, amqpUrl, managementUrl, stompUrl, stompWsUrl, openwireUrl }
+    const expected = {
+      offset: '0',
+      amqp: 'apples',
+      management: 200,
+      stomp: 'CONNECTED',
+      stompWs: 'CONNECTED',
+      openwire: 'ActiveMQ',
+    }
+    assert.deepEqual(blockedFor(all), expected)
+    await cluster.reset()
+    assert.deepEqual(blockedFor(all), expected)
+  },
+)
 
 test('while the thread is blocked, clients get past a killed broker, and reach one that is back or new', async (t) => {
   const cluster = await open(t)

@@ -112,7 +112,7 @@ test('a fault reaches the fetches of a running session, and a broker that starts
   assert.equal(await create(), true)
 })
 
-test('a fault for a partition or a group leaves the others alone', async (t) => {
+test('a fault for a partition or a group leaves the others alone', { tags: ['more'] }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, topics: ['orders:3'] })
   const brokers = await cluster.listen()
   const topic = 'orders'
@@ -263,16 +263,20 @@ test('a test waits until a fault has fired', async (t) => {
   })
 })
 
-test('a wait keeps the process alive, also with fake timers, and a fault without one does not', async () => {
-  const printed = await runProgram(`
+test(
+  'a wait keeps the process alive, also with fake timers, and a fault without one does not',
+  { tags: ['more'] },
+  async () => {
+    const printed = await runProgram(`
     import { mock } from 'node:test'
     import { createCluster } from 'tabmq'
     const cluster = await createCluster({ brokers: 1 })
     mock.timers.enable()
     const fault = cluster.injectFault({ api: 'Produce', delayMs: 1 })
     console.log(await fault.fired({ timeout: 200 }).catch((error) => error.name))`)
-  assert.equal(printed, 'KafkaJSTimeout\n')
-})
+    assert.equal(printed, 'KafkaJSTimeout\n')
+  },
+)
 
 test('a wrong fault is refused by the name of its option', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })

@@ -56,16 +56,20 @@ async function configOf(cluster, name) {
 }
 
 for (const brokers of [1, 3])
-  test(`kafkajs starts on ${brokers} new broker(s), and stops without its fetch`, LIMIT, async (t) => {
-    const cluster = await openForTests(t, { brokers, config: { 'num.partitions': 3 } })
-    const billing = await startBilling(kafkajs(await cluster.listen(), SLOW_CLIENT))
-    await cluster.waitFor({ group: 'billing' })
+  test(
+    `kafkajs starts on ${brokers} new broker(s), and stops without its fetch`,
+    { ...LIMIT, tags: ['ci'] },
+    async (t) => {
+      const cluster = await openForTests(t, { brokers, config: { 'num.partitions': 3 } })
+      const billing = await startBilling(kafkajs(await cluster.listen(), SLOW_CLIENT))
+      await cluster.waitFor({ group: 'billing' })
 
-    await sendTo(cluster.kafka().producer(), 'orders', 'two apples')
-    await cluster.drained()
-    assert.deepEqual(billing.billed, ['two apples'])
-    await billing.stop()
-  })
+      await sendTo(cluster.kafka().producer(), 'orders', 'two apples')
+      await cluster.drained()
+      assert.deepEqual(billing.billed, ['two apples'])
+      await billing.stop()
+    },
+  )
 
 test('a second member of kafkajs does not wait for the fetch of the first', LIMIT, async (t) => {
   const cluster = await openForTests(t, { topics: ['orders:2'] })
@@ -132,7 +136,7 @@ test("the profile keeps Kafka's sessions, and a given config wins", async (t) =>
   for (const [name, value] of Object.entries(expected)) assert.equal(await configOf(cluster, name), value, name)
 })
 
-test('a data folder does not store the profile, and keeps the one that it has', async (t) => {
+test('a data folder does not store the profile, and keeps the one that it has', { tags: ['ci'] }, async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), 'tabmq-test-profile-'))
   defer(t, () => rm(dataDir, { recursive: true, maxRetries: 10 }))
   /** @param {import('../../../dist/sdk/node.js').ClusterOptions} options */

@@ -213,32 +213,39 @@ test('more records than may wait survive an outage and a reload, in order', { ti
   for (let n = 0; n < 300; n++) assert.deepEqual(shop.of(`user-${n}`), [String(n), String(n + 300)])
 })
 
-test('one tab sends at a time, and another one continues when it is closed', { timeout: 120_000 }, async (t) => {
-  const shop = await startShop(t)
-  const browser = await openChromium(t)
-  const tabs = [await browser.open(`${shop.url}/pages/blank.html`), await browser.open(`${shop.url}/pages/blank.html`)]
-  await call(tabs[0], 'open', '0', { maxRecords: 5 })
-  await call(tabs[1], 'open', '1')
-  assert.deepEqual([(await call(tabs[0], 'state')).isActive, (await call(tabs[1], 'state')).isActive], [true, false])
-  const sent = orders(400, (n) => `user-${n % 5}`)
-  await call(tabs[1], 'put', sent.slice(0, 200))
-  await until('the first tab sends', () => shop.stored.size === 200)
-  assert.ok(shop.posts.every(({ tab }) => tab === '0'))
-  // The last posts of the first tab get no answer.
-  shop.answer = (orders) => (Number(orders[0].value) < 300 ? 200 : 'hang')
-  await call(tabs[1], 'put', sent.slice(200))
-  await until('a post waits for its answer', () => shop.posts.some(({ orders }) => Number(orders[0].value) >= 300))
-  await tabs[0].close()
-  shop.answer = () => 200
-  await until('everything is stored', () => shop.stored.size === 400)
-  await until('the second tab is the sender', async () => (await call(tabs[1], 'state')).isActive)
-  for (let n = 0; n < 5; n++)
-    assert.deepEqual(
-      shop.of(`user-${n}`),
-      sent.filter(([key]) => key === `user-${n}`).map(([, value]) => value),
-    )
-  assert.equal(shop.tabsAtOnce, 1)
-})
+test(
+  'one tab sends at a time, and another one continues when it is closed',
+  { timeout: 120_000, tags: ['quick'] },
+  async (t) => {
+    const shop = await startShop(t)
+    const browser = await openChromium(t)
+    const tabs = [
+      await browser.open(`${shop.url}/pages/blank.html`),
+      await browser.open(`${shop.url}/pages/blank.html`),
+    ]
+    await call(tabs[0], 'open', '0', { maxRecords: 5 })
+    await call(tabs[1], 'open', '1')
+    assert.deepEqual([(await call(tabs[0], 'state')).isActive, (await call(tabs[1], 'state')).isActive], [true, false])
+    const sent = orders(400, (n) => `user-${n % 5}`)
+    await call(tabs[1], 'put', sent.slice(0, 200))
+    await until('the first tab sends', () => shop.stored.size === 200)
+    assert.ok(shop.posts.every(({ tab }) => tab === '0'))
+    // The last posts of the first tab get no answer.
+    shop.answer = (orders) => (Number(orders[0].value) < 300 ? 200 : 'hang')
+    await call(tabs[1], 'put', sent.slice(200))
+    await until('a post waits for its answer', () => shop.posts.some(({ orders }) => Number(orders[0].value) >= 300))
+    await tabs[0].close()
+    shop.answer = () => 200
+    await until('everything is stored', () => shop.stored.size === 400)
+    await until('the second tab is the sender', async () => (await call(tabs[1], 'state')).isActive)
+    for (let n = 0; n < 5; n++)
+      assert.deepEqual(
+        shop.of(`user-${n}`),
+        sent.filter(([key]) => key === `user-${n}`).map(([, value]) => value),
+      )
+    assert.equal(shop.tabsAtOnce, 1)
+  },
+)
 
 test(
   'no try is counted without a network; when it is back, or the user returns to the tab, the outbox does not wait',

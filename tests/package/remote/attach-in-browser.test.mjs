@@ -32,56 +32,60 @@ async function attach(page, url) {
   return page.locator('tabmq-clients li').allTextContents()
 }
 
-test('kafkajs and kafka-python use the cluster in a tab; a reload disconnects them, and they go on after the next address', async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const { url, printed } = await gateway(t, 'attach', '--port', String(await freePorts(3)))
-  const page = await openMenu(browser, site)
-  await page.fill('[data-form="attach"] input[name="url"]', 'ws://127.0.0.1')
-  await page.click('[data-form="attach"] > button')
-  await says(page, '[data-field="url"] .error', /^Enter the whole address/)
-  const brokers = await attach(page, url())
-  assert.equal(brokers.length, 3)
-  assert.deepEqual(await violations(page), [])
+test(
+  'kafkajs and kafka-python use the cluster in a tab; a reload disconnects them, and they go on after the next address',
+  { tags: ['tools'] },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const { url, printed } = await gateway(t, 'attach', '--port', String(await freePorts(3)))
+    const page = await openMenu(browser, site)
+    await page.fill('[data-form="attach"] input[name="url"]', 'ws://127.0.0.1')
+    await page.click('[data-form="attach"] > button')
+    await says(page, '[data-field="url"] .error', /^Enter the whole address/)
+    const brokers = await attach(page, url())
+    assert.equal(brokers.length, 3)
+    assert.deepEqual(await violations(page), [])
 
-  const kafka = kafkajs(brokers)
-  // The member from before the reload blocks the group until its session has ended.
-  const producer = kafka.producer()
-  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100, sessionTimeout: 6000, retry: PATIENT })
-  defer(t, () => Promise.all([producer.disconnect(), consumer.disconnect()]))
-  await Promise.all([producer.connect(), consumer.connect()])
-  await producer.send({ topic: 'greetings', messages: [{ key: 'ann', value: 'from outside' }] })
-  await consumer.subscribe({ topics: ['greetings'], fromBeginning: true })
-  /** @type {string[]} */
-  const seen = []
-  await consumer.run({ eachMessage: async ({ message }) => void seen.push(message.value.toString()) })
-  // The page's own client writes into the same topic.
-  await page.evaluate(async () => {
-    const { kafka } = /** @type {any} */ (globalThis).tabmq
-    await kafka.producer().send({ topic: 'greetings', messages: [{ value: 'from the page' }] })
-  })
-  await until('both records are read outside', () => seen.length === 2)
+    const kafka = kafkajs(brokers)
+    // The member from before the reload blocks the group until its session has ended.
+    const producer = kafka.producer()
+    const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100, sessionTimeout: 6000, retry: PATIENT })
+    defer(t, () => Promise.all([producer.disconnect(), consumer.disconnect()]))
+    await Promise.all([producer.connect(), consumer.connect()])
+    await producer.send({ topic: 'greetings', messages: [{ key: 'ann', value: 'from outside' }] })
+    await consumer.subscribe({ topics: ['greetings'], fromBeginning: true })
+    /** @type {string[]} */
+    const seen = []
+    await consumer.run({ eachMessage: async ({ message }) => void seen.push(message.value.toString()) })
+    // The page's own client writes into the same topic.
+    await page.evaluate(async () => {
+      const { kafka } = /** @type {any} */ (globalThis).tabmq
+      await kafka.producer().send({ topic: 'greetings', messages: [{ value: 'from the page' }] })
+    })
+    await until('both records are read outside', () => seen.length === 2)
 
-  const python = [fromRoot('tests/clients/kafka/python/clients.py'), brokers.join()]
-  const { stdout, stderr } = await promisify(execFile)(fromRoot('scripts/unix/kafka-python.sh'), python)
-  const hasPython = stdout !== 'SKIPPED\n'
-  if (hasPython) assert.match(stdout, /produced 2000\nconsumed 2000 the same\ncommitted 2000 of 2000\n/)
+    const python = [fromRoot('tests/clients/kafka/python/clients.py'), brokers.join()]
+    const { stdout, stderr } = await promisify(execFile)(fromRoot('scripts/unix/kafka-python.sh'), python)
+    const hasPython = stdout !== 'SKIPPED\n'
+    if (hasPython) assert.match(stdout, /produced 2000\nconsumed 2000 the same\ncommitted 2000 of 2000\n/)
 
-  const socket = connect(Number(brokers[0].split(':')[1]), '127.0.0.1')
-  await once(socket, 'connect')
-  const closed = once(socket, 'close')
-  const first = url()
-  await page.reload()
-  await closed
-  await ready(page)
-  await goTo(page, 'cluster')
-  await until('the reason is printed', () => /the page is gone: it was closed or reloaded\./.test(printed.out))
-  await until('there is another address', () => url() !== first)
-  assert.deepEqual(await attach(page, url()), brokers)
-  await producer.send({ topic: 'greetings', messages: [{ value: 'after the reload' }] })
-  await until('the consumer goes on', () => seen.includes('after the reload'))
-  if (!hasPython) t.skip(stderr.trim())
-})
+    const socket = connect(Number(brokers[0].split(':')[1]), '127.0.0.1')
+    await once(socket, 'connect')
+    const closed = once(socket, 'close')
+    const first = url()
+    await page.reload()
+    await closed
+    await ready(page)
+    await goTo(page, 'cluster')
+    await until('the reason is printed', () => /the page is gone: it was closed or reloaded\./.test(printed.out))
+    await until('there is another address', () => url() !== first)
+    assert.deepEqual(await attach(page, url()), brokers)
+    await producer.send({ topic: 'greetings', messages: [{ value: 'after the reload' }] })
+    await until('the consumer goes on', () => seen.includes('after the reload'))
+    if (!hasPython) t.skip(stderr.trim())
+  },
+)
 
 test('a tab that has joined can attach the cluster, all tabs show it, and a refused address is explained', async (t) => {
   const site = await startSite(t)

@@ -142,56 +142,64 @@ test('wrong options get a sentence, and an address for other machines a warning'
   assert.match(printed.err, /^tabmq: warning: with --host 0\.0\.0\.0, whoever reaches this machine can read and change/)
 })
 
-test('1,000 connections are served, more are refused, and half frames and nonsense do no harm', async (t) => {
-  const { url, printed } = await gateway(t, 'attach', '--port', '0')
-  const cluster = await createCluster()
-  defer(t, () => cluster.close())
-  const [address] = await cluster.attach(url())
-  const sockets = Array.from({ length: 1100 }, () => socketTo(address))
-  defer(t, () => sockets.forEach((socket) => socket.destroy()))
-  await until('100 are refused', () => sockets.filter(({ closed }) => closed).length === 100)
-  assert.match(printed.err, /clients are refused: 1000 connections are open/)
-  const left = sockets.filter(({ closed }) => !closed)
-  // A third sends half a request, a third what is none, and a third nothing.
-  left.forEach((socket, n) => {
-    if (n % 3 === 0) socket.write(Buffer.from([0, 0, 0, 10, 0, 18, 0]))
-    if (n % 3 === 1) socket.write('GET / HTTP/1.1\r\n\r\n')
-  })
-  const refused = left.filter((_, n) => n % 3 === 1)
-  await until('the command has closed the connections with nonsense', () => refused.every(({ closed }) => closed))
-  assert.equal(left.filter(({ closed }) => closed).length, refused.length)
-  const producer = kafkajs([address]).producer()
-  await producer.connect()
-  await producer.send({ topic: 'orders', messages: [{ value: 'x' }] })
-  await producer.disconnect()
-})
+test(
+  '1,000 connections are served, more are refused, and half frames and nonsense do no harm',
+  { tags: ['more'] },
+  async (t) => {
+    const { url, printed } = await gateway(t, 'attach', '--port', '0')
+    const cluster = await createCluster()
+    defer(t, () => cluster.close())
+    const [address] = await cluster.attach(url())
+    const sockets = Array.from({ length: 1100 }, () => socketTo(address))
+    defer(t, () => sockets.forEach((socket) => socket.destroy()))
+    await until('100 are refused', () => sockets.filter(({ closed }) => closed).length === 100)
+    assert.match(printed.err, /clients are refused: 1000 connections are open/)
+    const left = sockets.filter(({ closed }) => !closed)
+    // A third sends half a request, a third what is none, and a third nothing.
+    left.forEach((socket, n) => {
+      if (n % 3 === 0) socket.write(Buffer.from([0, 0, 0, 10, 0, 18, 0]))
+      if (n % 3 === 1) socket.write('GET / HTTP/1.1\r\n\r\n')
+    })
+    const refused = left.filter((_, n) => n % 3 === 1)
+    await until('the command has closed the connections with nonsense', () => refused.every(({ closed }) => closed))
+    assert.equal(left.filter(({ closed }) => closed).length, refused.length)
+    const producer = kafkajs([address]).producer()
+    await producer.connect()
+    await producer.send({ topic: 'orders', messages: [{ value: 'x' }] })
+    await producer.disconnect()
+  },
+)
 
-test('a client that never reads costs a bounded amount of memory, and gets everything when it reads', async (t) => {
-  const { url, child } = await gateway(t, 'attach', '--port', '0')
-  const cluster = await createCluster()
-  defer(t, () => cluster.close())
-  const [address] = await cluster.attach(url())
-  const producer = cluster.kafka().producer()
-  const value = Buffer.alloc(900_000, 'x')
-  for (let n = 0; n < 8; n++) await producer.send({ topic: 'large', messages: [{ value }] })
-  const megabytes = () =>
-    Number(execFileSync('ps', ['-o', 'rss=', '-p', String(child.pid)], { encoding: 'utf8' })) / 1000
-  const before = megabytes()
-  const socket = socketTo(address)
-  defer(t, () => socket.destroy())
-  await once(socket, 'connect')
-  socket.pause()
-  const block = Buffer.concat(Array(1000).fill(fetchRequest('large', 8_000_000)))
-  for (let n = 0; n < 1000; n++) socket.write(block)
-  for (let idle = 0, last = -1; idle < 100;) {
-    await new Promise((resolve) => setTimeout(resolve, 5))
-    idle = socket.bytesWritten === last ? idle + 1 : 0
-    last = socket.bytesWritten
-  }
-  assert.ok(socket.writableLength > 0, 'the command has stopped reading')
-  assert.ok(megabytes() - before < 80, `${before} MB -> ${megabytes()} MB`)
-  await producer.send({ topic: 'large', messages: [{ value: 'the broker still serves others' }] })
-  // Each response has all records.
-  socket.resume()
-  await until('three responses', () => socket.bytesRead > 3 * 7_200_000)
-})
+test(
+  'a client that never reads costs a bounded amount of memory, and gets everything when it reads',
+  { tags: ['more'] },
+  async (t) => {
+    const { url, child } = await gateway(t, 'attach', '--port', '0')
+    const cluster = await createCluster()
+    defer(t, () => cluster.close())
+    const [address] = await cluster.attach(url())
+    const producer = cluster.kafka().producer()
+    const value = Buffer.alloc(900_000, 'x')
+    for (let n = 0; n < 8; n++) await producer.send({ topic: 'large', messages: [{ value }] })
+    const megabytes = () =>
+      Number(execFileSync('ps', ['-o', 'rss=', '-p', String(child.pid)], { encoding: 'utf8' })) / 1000
+    const before = megabytes()
+    const socket = socketTo(address)
+    defer(t, () => socket.destroy())
+    await once(socket, 'connect')
+    socket.pause()
+    const block = Buffer.concat(Array(1000).fill(fetchRequest('large', 8_000_000)))
+    for (let n = 0; n < 1000; n++) socket.write(block)
+    for (let idle = 0, last = -1; idle < 100;) {
+      await new Promise((resolve) => setTimeout(resolve, 5))
+      idle = socket.bytesWritten === last ? idle + 1 : 0
+      last = socket.bytesWritten
+    }
+    assert.ok(socket.writableLength > 0, 'the command has stopped reading')
+    assert.ok(megabytes() - before < 80, `${before} MB -> ${megabytes()} MB`)
+    await producer.send({ topic: 'large', messages: [{ value: 'the broker still serves others' }] })
+    // Each response has all records.
+    socket.resume()
+    await until('three responses', () => socket.bytesRead > 3 * 7_200_000)
+  },
+)

@@ -38,53 +38,57 @@ async function recordsOf(cluster, topic) {
   return found
 }
 
-test('a copy that is cut off again and again has each record once, in order, with its key, headers and time', async (t) => {
-  const { from, to } = await both(t)
-  await from
-    .kafka()
-    .admin()
-    .createTopics({
-      topics: [{ topic: 'orders', numPartitions: 3, configEntries: [{ name: 'retention.ms', value: '-1' }] }],
-    })
-  const filling = 'x'.repeat(5000)
-  await from
-    .kafka()
-    .producer()
-    .send({
-      topic: 'orders',
-      messages: Array.from({ length: 2500 }, (_, n) => ({
-        key: n % 7 ? `customer ${n % 50}` : null,
-        value: n % 11 ? `${n} ${filling}` : null,
-        headers: n % 2 ? { trace: `${n}`, tags: ['a', 'b'], none: null } : {},
-        timestamp: 1_600_000_000_000 + n,
-      })),
-    })
-  const [broker] = await to.listen()
-  for (let cuts = 0; ; cuts++) {
-    const kafka = await connectKafka({ brokers: [broker], logLevel: logLevel.NOTHING })
-    const cut = () => setTimeout(() => kafka.close(), cuts)
-    // A program that ends in the middle of a transaction, at another moment each time.
-    const result = await mirror({
-      from,
-      to: kafka,
-      topics: ['orders'],
-      onProgress: ({ records }) => records && cut(),
-    }).catch((error) => error)
-    await kafka.close()
-    if (result instanceof Error) assert.match(result.message, /was closed/)
-    else {
-      t.diagnostic(`cut off ${cuts} times; the last copy had ${result.records} records`)
-      assert.ok(cuts > 2)
-      break
+test(
+  'a copy that is cut off again and again has each record once, in order, with its key, headers and time',
+  { tags: ['ci'] },
+  async (t) => {
+    const { from, to } = await both(t)
+    await from
+      .kafka()
+      .admin()
+      .createTopics({
+        topics: [{ topic: 'orders', numPartitions: 3, configEntries: [{ name: 'retention.ms', value: '-1' }] }],
+      })
+    const filling = 'x'.repeat(5000)
+    await from
+      .kafka()
+      .producer()
+      .send({
+        topic: 'orders',
+        messages: Array.from({ length: 2500 }, (_, n) => ({
+          key: n % 7 ? `customer ${n % 50}` : null,
+          value: n % 11 ? `${n} ${filling}` : null,
+          headers: n % 2 ? { trace: `${n}`, tags: ['a', 'b'], none: null } : {},
+          timestamp: 1_600_000_000_000 + n,
+        })),
+      })
+    const [broker] = await to.listen()
+    for (let cuts = 0; ; cuts++) {
+      const kafka = await connectKafka({ brokers: [broker], logLevel: logLevel.NOTHING })
+      const cut = () => setTimeout(() => kafka.close(), cuts)
+      // A program that ends in the middle of a transaction, at another moment each time.
+      const result = await mirror({
+        from,
+        to: kafka,
+        topics: ['orders'],
+        onProgress: ({ records }) => records && cut(),
+      }).catch((error) => error)
+      await kafka.close()
+      if (result instanceof Error) assert.match(result.message, /was closed/)
+      else {
+        t.diagnostic(`cut off ${cuts} times; the last copy had ${result.records} records`)
+        assert.ok(cuts > 2)
+        break
+      }
     }
-  }
-  assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'))
-  const { resources } = await to
-    .kafka()
-    .admin()
-    .describeConfigs({ resources: [{ type: 2, name: 'orders' }] })
-  assert.equal(resources[0].configEntries.find(({ configName }) => configName === 'retention.ms').configValue, '-1')
-})
+    assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'))
+    const { resources } = await to
+      .kafka()
+      .admin()
+      .describeConfigs({ resources: [{ type: 2, name: 'orders' }] })
+    assert.equal(resources[0].configEntries.find(({ configName }) => configName === 'retention.ms').configValue, '-1')
+  },
+)
 
 test('what no consumer reads is left out, and a copy ends although nothing comes after it', async (t) => {
   const { from, to } = await both(t)
@@ -149,7 +153,7 @@ test('with follow, new records arrive while a leader of the target crashes, unti
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'))
 })
 
-test('topics that would get records twice, or none, are refused', async (t) => {
+test('topics that would get records twice, or none, are refused', { tags: ['ci'] }, async (t) => {
   const { from, to } = await both(t)
   const orders = { topic: 'orders', messages: [{ value: 'x' }] }
   for (const cluster of [from, to]) await cluster.kafka().producer().send(orders)

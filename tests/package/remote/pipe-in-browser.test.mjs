@@ -54,7 +54,7 @@ test('a page writes and reads in a group, and when it is reloaded, the next memb
   assert.equal(high, '3')
 })
 
-test('a page logs in with each mechanism, and is refused with a wrong password', async (t) => {
+test('a page logs in with each mechanism, and is refused with a wrong password', { tags: ['ci'] }, async (t) => {
   const site = await startSite(t)
   const [address] = await (await open(t, { brokers: 1, config: {} })).listen({ users: USERS })
   const { url } = await gateway(t, 'pipe', '--to', address)

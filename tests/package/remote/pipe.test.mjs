@@ -128,7 +128,7 @@ for (const [way, options] of /** @type {const} */ ([
     await assert.rejects(admin.listTopics(), { name: 'KafkaJSNonRetriableError', message: /was closed/ })
   })
 
-test('pages reach the brokers of the cluster, also a new one, and nothing else', async (t) => {
+test('pages reach the brokers of the cluster, also a new one, and nothing else', { tags: ['ci'] }, async (t) => {
   const cluster = await open(t)
   const [first, ...others] = await cluster.listen()
   const { url, printed } = await gateway(t, 'pipe', '--to', first)
@@ -162,7 +162,7 @@ test('pages reach the brokers of the cluster, also a new one, and nothing else',
   await reach(t, { url: url() })
 })
 
-test('an address can be used by several pages, and is refused to pages of other sites', async (t) => {
+test('an address can be used by several pages, and is refused to pages of other sites', { tags: ['ci'] }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const [address] = await cluster.listen()
   const { url } = await gateway(t, 'pipe', '--to', address)
@@ -239,7 +239,7 @@ test('when the command ends, the log says so, and a call fails at its deadline',
   ])
 })
 
-test('with TLS, a certificate that Node does not trust is refused, unless it is given', async (t) => {
+test('with TLS, a certificate that Node does not trust is refused, unless it is given', { tags: ['ci'] }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const [plain] = await cluster.listen()
   const [key, cert] = execFileSync(

@@ -44,7 +44,7 @@ test('a program that has joined a cluster produces, consumes, kills brokers, and
   await assert.rejects(joinCluster(url), { name: 'KafkaJSConnectionError', message: /nothing answers at/ })
 })
 
-test('a cluster stays joined while its Node process stands at a breakpoint', async (t) => {
+test('a cluster stays joined while its Node process stands at a breakpoint', { tags: ['more'] }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const url = await cluster.ui()
   t.mock.timers.enable({ apis: ['setInterval'] })
@@ -55,7 +55,7 @@ test('a cluster stays joined while its Node process stands at a breakpoint', asy
   await joined.close()
 })
 
-test('joinCluster closes its connection when the process does not answer', async (t) => {
+test('joinCluster closes its connection when the process does not answer', { tags: ['more'] }, async (t) => {
   const server = new WebSocketServer({ port: 0 })
   defer(t, () => server.close())
   await once(server, 'listening')

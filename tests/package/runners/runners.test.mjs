@@ -85,7 +85,7 @@ test("a time limit ends in a context of its own, as Jest's", async () => {
   assert.equal(stdout, 'TimeoutError\n')
 })
 
-test("Jest, Vitest and Sinon's timers", async (t) => {
+test("Jest, Vitest and Sinon's timers", { tags: ['tools'] }, async (t) => {
   const cwd = await mkdtemp(join(tmpdir(), 'tabmq-runners-'))
   defer(t, () => rm(cwd, { recursive: true, maxRetries: 10 }))
   async function run(command, ...words) {

@@ -71,7 +71,7 @@ async function checkPorts(t, { stompUrl, stompWsUrl, openwireUrl, activemqAmqpUr
   return tcp
 }
 
-test("the command opens ActiveMQ's ports, and closes their clients when it ends", async (t) => {
+test("the command opens ActiveMQ's ports, and closes their clients when it ends", { tags: ['ci'] }, async (t) => {
   const command = tabmq(t, '--port', '0', ...ALL)
   const urls = await urlsOf(command)
   const client = await checkPorts(t, urls)
@@ -124,7 +124,7 @@ test('wrong and occupied ports get one sentence, and so does a journal without a
   }
 })
 
-test('with --journal, a message with a receipt outlives the command', async (t) => {
+test('with --journal, a message with a receipt outlives the command', { tags: ['ci'] }, async (t) => {
   const [journal] = await (await open(t, ONE_BROKER)).listen()
   const start = () => tabmq(t, '--journal', journal, '--amqp-port', '0', ...ALL)
   const killed = start()

@@ -10,7 +10,7 @@ import { ONE_BROKER, startStompSite } from '../../support/stompjs.mjs'
 const LIMIT = { timeout: 240_000 }
 
 for (const [name, openBrowser] of Object.entries(BROWSERS))
-  test(`stompjs works in ${name}`, LIMIT, async (t) => {
+  test(`stompjs works in ${name}`, { ...LIMIT, tags: name === 'Chromium' ? [] : ['tools'] }, async (t) => {
     const site = await startStompSite(t)
     const browser = await openBrowser(t)
     if (!browser) return

@@ -54,7 +54,7 @@ async function bare(t, url, headers = {}) {
 const bodyOf = ({ text }) => /^MESSAGE\n.*?\n\n(.*)\0$/s.exec(text)?.[1]
 const counts = async (queues) => (await queues.api('GET', '/api/queues/%2F/orders')).body
 
-test('the WebSocket port serves STOMP', async (t) => {
+test('the WebSocket port serves STOMP', { tags: ['ci'] }, async (t) => {
   const { cluster, url, queues } = await listening(t, { origins: ['https://Shop.example:443/app'] })
 
   await t.test('to stompjs, on any path, also with frames that are split or binary', async (t) => {
@@ -126,7 +126,7 @@ test('the WebSocket port serves STOMP', async (t) => {
   })
 })
 
-test("the server's bytes are cut into frames, wherever its chunks end", () => {
+test("the server's bytes are cut into frames, wherever its chunks end", { tags: ['ci'] }, () => {
   const frames = [
     Buffer.from('\n'),
     frameOf('MESSAGE', { a: 'content-length:1' }, 'no\n\nlength\ncontent-length:1\n'),

@@ -7,7 +7,7 @@ import { openChromium, startSite, until } from '../../support/browser.mjs'
 for (const [name, open] of Object.entries(BROWSERS)) {
   test(
     `in ${name} a page that is reloaded reads on as a member of its group, without waiting for a session`,
-    { timeout: 300_000 },
+    { timeout: 300_000, tags: name === 'Chromium' ? [] : ['tools'] },
     async (t) => {
       const site = await startSite(t)
       const browser = await open(t)

@@ -250,23 +250,27 @@ for (const { brokers, tabs } of [
   { brokers: 1, tabs: 1 },
   { brokers: 3, tabs: 2 },
 ])
-  test(`in WebKit, ${brokers} stored brokers in ${tabs} tabs go on, or ask for a reload`, LIMIT, async (t) => {
-    const webkit = await openOrdinaryWebKit(t, { tabs })
-    if (!webkit) return
-    for (const tab of webkit.tabs) await start(tab, { brokers })
-    await inAll(webkit.tabs, 'app.exchange(1)')
+  test(
+    `in WebKit, ${brokers} stored brokers in ${tabs} tabs go on, or ask for a reload`,
+    { ...LIMIT, tags: ['tools'] },
+    async (t) => {
+      const webkit = await openOrdinaryWebKit(t, { tabs })
+      if (!webkit) return
+      for (const tab of webkit.tabs) await start(tab, { brokers })
+      await inAll(webkit.tabs, 'app.exchange(1)')
 
-    const { hasStorage } = await endAndProbe(webkit)
-    t.diagnostic(`IndexedDB is ${hasStorage ? 'back' : 'lost'}`)
-    if (hasStorage) return assertGoesOn(webkit.tabs, webkit.endNetworkProcess)
+      const { hasStorage } = await endAndProbe(webkit)
+      t.diagnostic(`IndexedDB is ${hasStorage ? 'back' : 'lost'}`)
+      if (hasStorage) return assertGoesOn(webkit.tabs, webkit.endNetworkProcess)
 
-    await assertCloses(webkit.tabs)
-    assert.equal(await tryCluster(webkit, {}), RELOAD)
-    await webkit.reload()
-    assert.equal(await tryCluster(webkit, {}), 'works')
-  })
+      await assertCloses(webkit.tabs)
+      assert.equal(await tryCluster(webkit, {}), RELOAD)
+      await webkit.reload()
+      assert.equal(await tryCluster(webkit, {}), 'works')
+    },
+  )
 
-test('in WebKit, a cluster in memory goes on, or asks for a reload', LIMIT, async (t) => {
+test('in WebKit, a cluster in memory goes on, or asks for a reload', { ...LIMIT, tags: ['tools'] }, async (t) => {
   const webkit = await openOrdinaryWebKit(t)
   if (!webkit) return
   await start(webkit, { storage: 'memory', brokers: 3 })

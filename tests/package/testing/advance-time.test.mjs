@@ -220,19 +220,23 @@ test('advanceTime uses up no fault, and none makes it fail', { timeout: 60_000 }
   assert.deepEqual([await bodiesOf(channel, 'done'), await recordsIn(cluster, 'orders')], [['x'], 0])
 })
 
-test('retention applies to many replicated topics, of which one is being deleted', { timeout: 120_000 }, async (t) => {
-  // If each topic waited for the followers' next fetch, the call would run into its timeout.
-  const config = { 'default.replication.factor': 3, 'replica.fetch.wait.max.ms': 3000, 'log.retention.ms': HOUR }
-  const topics = Array.from({ length: 60 }, (_, at) => `topic-${at}`)
-  const cluster = await open(t, { brokers: 3, profile: 'kafka', config, topics })
-  const kafka = cluster.kafka()
-  await kafka.producer().sendBatch({ topicMessages: topics.map((topic) => ({ topic, messages: [{ value: 'x' }] })) })
-  await Promise.all([cluster.advanceTime(HOUR), kafka.admin().deleteTopics({ topics: [topics.pop()] })])
-  for (const [{ low }] of await Promise.all(topics.map((topic) => kafka.admin().fetchTopicOffsets(topic))))
-    assert.equal(low, '1')
-})
+test(
+  'retention applies to many replicated topics, of which one is being deleted',
+  { timeout: 120_000, tags: ['more'] },
+  async (t) => {
+    // If each topic waited for the followers' next fetch, the call would run into its timeout.
+    const config = { 'default.replication.factor': 3, 'replica.fetch.wait.max.ms': 3000, 'log.retention.ms': HOUR }
+    const topics = Array.from({ length: 60 }, (_, at) => `topic-${at}`)
+    const cluster = await open(t, { brokers: 3, profile: 'kafka', config, topics })
+    const kafka = cluster.kafka()
+    await kafka.producer().sendBatch({ topicMessages: topics.map((topic) => ({ topic, messages: [{ value: 'x' }] })) })
+    await Promise.all([cluster.advanceTime(HOUR), kafka.admin().deleteTopics({ topics: [topics.pop()] })])
+    for (const [{ low }] of await Promise.all(topics.map((topic) => kafka.admin().fetchTopicOffsets(topic))))
+      assert.equal(low, '1')
+  },
+)
 
-test('a broker that is cut off does not hold advanceTime up', { timeout: 60_000 }, async (t) => {
+test('a broker that is cut off does not hold advanceTime up', { timeout: 60_000, tags: ['more'] }, async (t) => {
   const cluster = await open(t, { topics: ['orders'] })
   const { topics } = await cluster
     .kafka()
@@ -256,27 +260,31 @@ test('a broker that is cut off does not hold advanceTime up', { timeout: 60_000 
   await until('its replica is empty', () => model.topics.get('orders')[0].progress[isolated]?.logStart === 1)
 })
 
-test('a topic that is created again during advanceTime keeps its new records', { timeout: 60_000 }, async (t) => {
-  const config = { 'log.retention.ms': HOUR }
-  const cluster = await open(t, { brokers: 1, config, topics: ['orders'] })
-  const kafka = cluster.kafka()
-  const admin = kafka.admin()
-  const send = () => kafka.producer().send({ topic: 'orders', messages: [{ value: 'x' }] })
-  await send()
-  // The clock looks up timestamps after it has noted where the old topic ends.
-  const createAgain = async (...lookup) => {
-    await admin.deleteTopics({ topics: ['orders'] })
-    await admin.createTopics({ topics: [{ topic: 'orders' }] })
+test(
+  'a topic that is created again during advanceTime keeps its new records',
+  { timeout: 60_000, tags: ['more'] },
+  async (t) => {
+    const config = { 'log.retention.ms': HOUR }
+    const cluster = await open(t, { brokers: 1, config, topics: ['orders'] })
+    const kafka = cluster.kafka()
+    const admin = kafka.admin()
+    const send = () => kafka.producer().send({ topic: 'orders', messages: [{ value: 'x' }] })
     await send()
-    return admin.fetchTopicOffsetsByTimestamp(...lookup)
-  }
-  const prototype = Object.getPrototypeOf(admin)
-  const lookup = t.mock.method(prototype, 'fetchTopicOffsetsByTimestamp', createAgain, { times: 1 })
-  await cluster.advanceTime(2 * HOUR)
-  assert.equal(lookup.mock.callCount(), 1)
-  const [{ low, high }] = await admin.fetchTopicOffsets('orders')
-  assert.deepEqual([low, high], ['0', '1'])
-})
+    // The clock looks up timestamps after it has noted where the old topic ends.
+    const createAgain = async (...lookup) => {
+      await admin.deleteTopics({ topics: ['orders'] })
+      await admin.createTopics({ topics: [{ topic: 'orders' }] })
+      await send()
+      return admin.fetchTopicOffsetsByTimestamp(...lookup)
+    }
+    const prototype = Object.getPrototypeOf(admin)
+    const lookup = t.mock.method(prototype, 'fetchTopicOffsetsByTimestamp', createAgain, { times: 1 })
+    await cluster.advanceTime(2 * HOUR)
+    assert.equal(lookup.mock.callCount(), 1)
+    const [{ low, high }] = await admin.fetchTopicOffsets('orders')
+    assert.deepEqual([low, high], ['0', '1'])
+  },
+)
 
 /** The ways in which tests set the date. Each returns a function that undoes it. */
 const FAKE_DATES = {
@@ -303,42 +311,46 @@ const FAKE_DATES = {
   },
 }
 
-test('records age from when they were sent, whatever a test does to Date', { timeout: 120_000 }, async (t) => {
-  const config = { 'log.message.timestamp.after.max.ms': 100 * DAY, 'log.retention.check.interval.ms': 5 * MINUTE }
-  const cluster = await open(t, { brokers: 1, config, topics: ['orders'] })
-  const producers = [cluster.kafka().producer(), kafkajs(await cluster.listen()).producer()]
-  await producers[1].connect()
-  defer(t, () => producers[1].disconnect())
+test(
+  'records age from when they were sent, whatever a test does to Date',
+  { timeout: 120_000, tags: ['more'] },
+  async (t) => {
+    const config = { 'log.message.timestamp.after.max.ms': 100 * DAY, 'log.retention.check.interval.ms': 5 * MINUTE }
+    const cluster = await open(t, { brokers: 1, config, topics: ['orders'] })
+    const producers = [cluster.kafka().producer(), kafkajs(await cluster.listen()).producer()]
+    await producers[1].connect()
+    defer(t, () => producers[1].disconnect())
 
-  for (const [title, fake] of Object.entries(FAKE_DATES))
-    for (const days of [-1000, -3, 30])
-      await t.test(`${title}, ${days} days off`, async (t) => {
-        defer(t, fake(t, Date.now() + days * DAY))
-        for (const producer of producers) await sendTo(producer, 'orders', 'x')
+    for (const [title, fake] of Object.entries(FAKE_DATES))
+      for (const days of [-1000, -3, 30])
+        await t.test(`${title}, ${days} days off`, async (t) => {
+          defer(t, fake(t, Date.now() + days * DAY))
+          for (const producer of producers) await sendTo(producer, 'orders', 'x')
 
-        const left = []
-        for (const step of [1000, 6 * DAY, DAY]) {
-          await cluster.advanceTime(step)
-          left.push(await recordsIn(cluster, 'orders'))
-        }
-        assert.deepEqual(left, [2, 2, 0])
-      })
+          const left = []
+          for (const step of [1000, 6 * DAY, DAY]) {
+            await cluster.advanceTime(step)
+            left.push(await recordsIn(cluster, 'orders'))
+          }
+          assert.deepEqual(left, [2, 2, 0])
+        })
 
-  await t.test('with the real date, old timestamps count as in Kafka, and those beyond retention warn', async (t) => {
-    const warn = t.mock.method(console, 'warn', () => {})
-    const messages = [30, 6, 0].map((days) => ({ value: 'x', timestamp: Date.now() - days * DAY }))
-    await cluster.kafka().producer().send({ topic: 'orders', messages })
+    await t.test('with the real date, old timestamps count as in Kafka, and those beyond retention warn', async (t) => {
+      const warn = t.mock.method(console, 'warn', () => {})
+      const messages = [30, 6, 0].map((days) => ({ value: 'x', timestamp: Date.now() - days * DAY }))
+      await cluster.kafka().producer().send({ topic: 'orders', messages })
 
-    const left = []
-    for (const step of [1000, 5 * MINUTE, DAY]) {
-      await cluster.advanceTime(step)
-      left.push(await recordsIn(cluster, 'orders'))
-    }
-    assert.deepEqual(left, [3, 2, 1])
-    assert.equal(warn.mock.callCount(), 1)
-    assert.match(warn.mock.calls[0].arguments[0], /records of 'orders' whose timestamps were older/)
-  })
-})
+      const left = []
+      for (const step of [1000, 5 * MINUTE, DAY]) {
+        await cluster.advanceTime(step)
+        left.push(await recordsIn(cluster, 'orders'))
+      }
+      assert.deepEqual(left, [3, 2, 1])
+      assert.equal(warn.mock.callCount(), 1)
+      assert.match(warn.mock.calls[0].arguments[0], /records of 'orders' whose timestamps were older/)
+    })
+  },
+)
 
 test('a mock of Date that has no `now` does not make advanceTime fail', { timeout: 60_000 }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, topics: ['orders'] })
@@ -364,19 +376,23 @@ test('a stored cluster refuses advanceTime', { timeout: 60_000 }, async (t) => {
   await assert.rejects(cluster.advanceTime(1), /only for a cluster in memory/)
 })
 
-test('the control port advances the time, and injects faults of the queue server', { timeout: 60_000 }, async (t) => {
-  const { printed } = tabmq(t, '--port', '0', '--amqp-port', '0', '--control-port', '0')
-  await until('the command is ready', () => /^ready$/m.test(printed.out))
-  const [amqpUrl, control] = [/amqp:\S+/, /http:\S+/].map((url) => url.exec(printed.out)[0])
-  const post = (path, body) => fetch(control + path, { method: 'POST', body: JSON.stringify(body) })
-  const { channel } = await client(t, amqpUrl)
-  await channel.assertQueue('mail', { messageTtl: HOUR })
-  await post('/faults', { api: 'publish', error: 'REJECTED' })
-  for (const body of 'ab') channel.sendToQueue('mail', Buffer.from(body))
-  await assert.rejects(channel.waitForConfirms(), /nacked/)
-  assert.equal((await channel.checkQueue('mail')).messageCount, 1)
-  assert.equal((await post('/advance-time', { minutes: 60 })).status, 400)
-  assert.equal((await post('/drained?queue=mail')).status, 400)
-  assert.equal((await post('/advance-time', { ms: HOUR })).status, 200)
-  assert.equal((await channel.checkQueue('mail')).messageCount, 0)
-})
+test(
+  'the control port advances the time, and injects faults of the queue server',
+  { timeout: 60_000, tags: ['more'] },
+  async (t) => {
+    const { printed } = tabmq(t, '--port', '0', '--amqp-port', '0', '--control-port', '0')
+    await until('the command is ready', () => /^ready$/m.test(printed.out))
+    const [amqpUrl, control] = [/amqp:\S+/, /http:\S+/].map((url) => url.exec(printed.out)[0])
+    const post = (path, body) => fetch(control + path, { method: 'POST', body: JSON.stringify(body) })
+    const { channel } = await client(t, amqpUrl)
+    await channel.assertQueue('mail', { messageTtl: HOUR })
+    await post('/faults', { api: 'publish', error: 'REJECTED' })
+    for (const body of 'ab') channel.sendToQueue('mail', Buffer.from(body))
+    await assert.rejects(channel.waitForConfirms(), /nacked/)
+    assert.equal((await channel.checkQueue('mail')).messageCount, 1)
+    assert.equal((await post('/advance-time', { minutes: 60 })).status, 400)
+    assert.equal((await post('/drained?queue=mail')).status, 400)
+    assert.equal((await post('/advance-time', { ms: HOUR })).status, 200)
+    assert.equal((await channel.checkQueue('mail')).messageCount, 0)
+  },
+)

@@ -181,7 +181,7 @@ test('what the last test has left unfinished hides no new record', LONG, async (
 
 test(
   'a paused broker resumes, a killed one is emptied when it returns, and an only copy is refused',
-  LONG,
+  { ...LONG, tags: ['more'] },
   async (t) => {
     const cluster = await open(t, { topics: ['orders:3'] })
     const kafka = cluster.kafka()

@@ -39,25 +39,29 @@ async function consume(channel, queue, options) {
 const bodiesOf = (messages) => messages.map(({ content }) => String(content))
 
 for (const [title, { open: connect, needsJava }] of Object.entries(CLIENTS))
-  test(`${title} keeps its consumer, and may ack late`, { ...LONG, skip: needsJava && lacksJava() }, async (t) => {
-    const cluster = await open(t, ALONE)
-    const definitions = { queues: ['mail', 'other'].map((name) => ({ name, vhost: '/', durable: true })) }
-    const urls = await cluster.listen({ amqpPort: 0, activemqAmqpPort: 0, openwirePort: 0, definitions })
-    const queues = await openQueues(cluster)
-    const app = await connect(t, { ...urls, cluster }, 'app')
-    await app.publish('mail', 'held')
-    await app.publish('other', 'ready')
-    const held = await app.take('mail')
+  test(
+    `${title} keeps its consumer, and may ack late`,
+    { ...LONG, skip: needsJava && lacksJava(), tags: needsJava ? ['tools'] : title === 'amqplib' ? [] : ['more'] },
+    async (t) => {
+      const cluster = await open(t, ALONE)
+      const definitions = { queues: ['mail', 'other'].map((name) => ({ name, vhost: '/', durable: true })) }
+      const urls = await cluster.listen({ amqpPort: 0, activemqAmqpPort: 0, openwirePort: 0, definitions })
+      const queues = await openQueues(cluster)
+      const app = await connect(t, { ...urls, cluster }, 'app')
+      await app.publish('mail', 'held')
+      await app.publish('other', 'ready')
+      const held = await app.take('mail')
 
-    await cluster.reset(KEEP)
-    assert.deepEqual(await messagesIn(queues), {})
+      await cluster.reset(KEEP)
+      assert.deepEqual(await messagesIn(queues), {})
 
-    await app.publish('mail', 'new')
-    await held.ack()
-    await app.publish('other', 'after the ack')
-    const { body: mail } = await queues.api('GET', '/api/queues/%2F/mail')
-    assert.deepEqual([mail.consumers, mail.messages_ready, mail.messages_unacknowledged], [1, 0, 1])
-  })
+      await app.publish('mail', 'new')
+      await held.ack()
+      await app.publish('other', 'after the ack')
+      const { body: mail } = await queues.api('GET', '/api/queues/%2F/mail')
+      assert.deepEqual([mail.consumers, mail.messages_ready, mail.messages_unacknowledged], [1, 0, 1])
+    },
+  )
 
 test('messages in every state go, and definitions stay', LONG, async (t) => {
   const cluster = await open(t)
@@ -247,7 +251,7 @@ test("a data folder's queues stay empty, also if their server was killed or is n
   await publish(queues)
 })
 
-test('a reset that is refused leaves the clock where it was', LONG, async (t) => {
+test('a reset that is refused leaves the clock where it was', { ...LONG, tags: ['more'] }, async (t) => {
   const cluster = await open(t, ALONE)
   const { amqpUrl } = await cluster.listen({ amqpPort: 0 })
   await cluster.advanceTime(24 * HOUR)
@@ -263,7 +267,7 @@ test('a reset that is refused leaves the clock where it was', LONG, async (t) =>
   assert.equal((await channel.checkQueue('brief')).messageCount, 0)
 })
 
-test('POST /reset takes keepDefinitions, and says what it does not know', LONG, async (t) => {
+test('POST /reset takes keepDefinitions, and says what it does not know', { ...LONG, tags: ['more'] }, async (t) => {
   const source = await open(t, ALONE)
   await sendTo(source.kafka().producer(), 'loaded', 'seed')
   const snapshot = join(scratch(t), 'seed.zip')

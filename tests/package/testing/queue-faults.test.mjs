@@ -33,50 +33,54 @@ async function assertLate(work) {
 }
 
 for (const [title, { open: connect, refused, rejected, needsJava }] of Object.entries(CLIENTS))
-  test(`${title} meets each fault`, { timeout: 180_000, skip: needsJava && lacksJava() }, async (t) => {
-    const server = await start(t)
-    const { cluster, queues, counts } = server
-    let clients = 0
-    const next = () => connect(t, server, `app-${++clients}`)
+  test(
+    `${title} meets each fault`,
+    { timeout: 180_000, skip: needsJava && lacksJava(), tags: needsJava ? ['tools'] : [] },
+    async (t) => {
+      const server = await start(t)
+      const { cluster, queues, counts } = server
+      let clients = 0
+      const next = () => connect(t, server, `app-${++clients}`)
 
-    const refusal = cluster.injectFault({ api: 'connect', error: 'REJECTED' })
-    await assert.rejects(next(), refused)
-    assert.deepEqual((await refusal.fired()).hits, [{ broker: -1, clientId: 'app-1' }])
-    cluster.injectFault({ api: 'connect', delayMs: DELAY_MS })
-    let app = await assertLate(next)
+      const refusal = cluster.injectFault({ api: 'connect', error: 'REJECTED' })
+      await assert.rejects(next(), refused)
+      assert.deepEqual((await refusal.fired()).hits, [{ broker: -1, clientId: 'app-1' }])
+      cluster.injectFault({ api: 'connect', delayMs: DELAY_MS })
+      let app = await assertLate(next)
 
-    cluster.injectFault({ api: 'publish', delayMs: DELAY_MS })
-    await assertLate(() => app.publish('other', 'late'))
-    const rejection = cluster.injectFault({ api: 'publish', queue: 'mail', error: 'REJECTED' })
-    await app.publish('other', 'spared')
-    await assert.rejects(app.publish('mail', 'rejected'), rejected)
-    assert.equal(rejection.status().hits[0].queue, 'mail')
-    assert.deepEqual(await counts(), [0, 0])
+      cluster.injectFault({ api: 'publish', delayMs: DELAY_MS })
+      await assertLate(() => app.publish('other', 'late'))
+      const rejection = cluster.injectFault({ api: 'publish', queue: 'mail', error: 'REJECTED' })
+      await app.publish('other', 'spared')
+      await assert.rejects(app.publish('mail', 'rejected'), rejected)
+      assert.equal(rejection.status().hits[0].queue, 'mail')
+      assert.deepEqual(await counts(), [0, 0])
 
-    app = await next()
-    cluster.injectFault({ api: 'publish', loseResponse: true })
-    await assert.rejects(app.publish('mail', 'unconfirmed'), /closed|EOF|Disposed due to prior/)
-    await app.closed
-    await queues.kill()
-    await queues.start()
-    assert.deepEqual(await counts(), [1, 0])
+      app = await next()
+      cluster.injectFault({ api: 'publish', loseResponse: true })
+      await assert.rejects(app.publish('mail', 'unconfirmed'), /closed|EOF|Disposed due to prior/)
+      await app.closed
+      await queues.kill()
+      await queues.start()
+      assert.deepEqual(await counts(), [1, 0])
 
-    app = await next()
-    cluster.injectFault({ api: 'ack', queue: 'mail', error: 'REJECTED' })
-    await (await app.take('mail')).ack()
-    await app.closed
-    assert.deepEqual(await counts(), [1, 0])
+      app = await next()
+      cluster.injectFault({ api: 'ack', queue: 'mail', error: 'REJECTED' })
+      await (await app.take('mail')).ack()
+      await app.closed
+      assert.deepEqual(await counts(), [1, 0])
 
-    const message = await (await next()).take('mail')
-    cluster.injectFault({ api: 'ack', delayMs: DELAY_MS })
-    await assertLate(async () => {
-      await message.ack()
-      await until('the ack counts', async () => `${await counts()}` === '0,0')
-    })
-    assert.deepEqual(cluster.pendingFaults(), [])
-  })
+      const message = await (await next()).take('mail')
+      cluster.injectFault({ api: 'ack', delayMs: DELAY_MS })
+      await assertLate(async () => {
+        await message.ack()
+        await until('the ack counts', async () => `${await counts()}` === '0,0')
+      })
+      assert.deepEqual(cluster.pendingFaults(), [])
+    },
+  )
 
-test('the faults of the queue server', { timeout: 120_000 }, async (t) => {
+test('the faults of the queue server', { timeout: 120_000, tags: ['ci'] }, async (t) => {
   const server = await start(t)
   const { cluster, counts, amqpUrl, stompUrl } = server
   const part = (title, run) => t.test(title, () => cluster.reset().then(run))

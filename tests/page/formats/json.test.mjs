@@ -73,7 +73,7 @@ test('what is no row is refused with its line', async () => {
   assert.deepEqual(await refusal('a.json', ''), ['noRow', 0])
 })
 
-test('a file of 86 MB is read to its end, a few rows at a time', async () => {
+test('a file of 86 MB is read to its end, a few rows at a time', { tags: ['more'] }, async () => {
   const line = `${JSON.stringify({ id: 1, text: 'x'.repeat(1000) })}\n`
   const thousand = new Blob([line.repeat(1000)])
   const file = new File(Array(86).fill(thousand), 'large.ndjson')

@@ -134,7 +134,7 @@ test('each lesson leads by Next to its verdict and to the next lesson', async (t
   await becomes(() => page.locator('.statement .done').count(), LESSONS.length)
 })
 
-test('what a release has stored counts, and an opened address does not', async (t) => {
+test('what a release has stored counts, and an opened address does not', { tags: ['quick'] }, async (t) => {
   const page = await open(t, '#/lessons/idle-consumer?step=2')
   await page.waitForSelector('.lesson-verdict')
   await page.evaluate(() => {

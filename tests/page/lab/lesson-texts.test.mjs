@@ -171,7 +171,7 @@ async function openCourse(t) {
   return browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=en#/learn`)
 }
 
-test('the editor takes a released lesson, and its switches choose the layers', async (t) => {
+test('the editor takes a released lesson, and its switches choose the layers', { tags: ['more'] }, async (t) => {
   const page = await openCourse(t)
   const { goals, steps } = JSON.parse(RELEASED)
   await visit(page, `#/lessons/edit?lesson=${pack(RELEASED)}`)

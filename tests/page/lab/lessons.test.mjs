@@ -27,24 +27,28 @@ const fileOf = (id) => fromRoot(`www/lessons/${id}.json`)
 const textsOf = (part) =>
   typeof part !== 'object' || !part ? [] : 'en' in part || 'ko' in part ? [part] : Object.values(part).flatMap(textsOf)
 
-test('the course has each lesson once, in both languages, and the glossary has each of their terms', async () => {
-  assert.deepEqual((await readdir(fromRoot('www/lessons'))).sort(), LESSONS.map((id) => `${id}.json`).sort())
-  for (const id of LESSONS) {
-    const lesson = await lessonOf(id)
-    for (const text of textsOf(lesson)) {
-      assert.ok(text.en && text.ko, `${id}: ${text.en}`)
-      for (const [, term] of (text.en + text.ko).matchAll(/\[\[(\w+)/g)) assert.ok(en[term], `${id}: ${term}`)
+test(
+  'the course has each lesson once, in both languages, and the glossary has each of their terms',
+  { tags: ['ci'] },
+  async () => {
+    assert.deepEqual((await readdir(fromRoot('www/lessons'))).sort(), LESSONS.map((id) => `${id}.json`).sort())
+    for (const id of LESSONS) {
+      const lesson = await lessonOf(id)
+      for (const text of textsOf(lesson)) {
+        assert.ok(text.en && text.ko, `${id}: ${text.en}`)
+        for (const [, term] of (text.en + text.ko).matchAll(/\[\[(\w+)/g)) assert.ok(en[term], `${id}: ${term}`)
+      }
     }
-  }
-  assert.deepEqual(Object.keys(ko), Object.keys(en))
-  for (const term of Object.keys(en)) {
-    const lesson = shownIn[term] ?? ko[term].lesson
-    assert.ok(lesson === undefined || LESSONS.includes(lesson), term)
-    assert.equal(en[term].lesson, ko[term].lesson, term)
-  }
-})
+    assert.deepEqual(Object.keys(ko), Object.keys(en))
+    for (const term of Object.keys(en)) {
+      const lesson = shownIn[term] ?? ko[term].lesson
+      assert.ok(lesson === undefined || LESSONS.includes(lesson), term)
+      assert.equal(en[term].lesson, ko[term].lesson, term)
+    }
+  },
+)
 
-test("the forms offer each of the engine's commands and figures, in words", async () => {
+test("the forms offer each of the engine's commands and figures, in words", { tags: ['ci'] }, async () => {
   const { commands, fields } = offered({ ...ofKafka.SUBJECTS, ...ofQueues.SUBJECTS })
   const [, body] = /enum Measure \{(.*?)\n\}/s.exec(await readFile(fromRoot('lab/src/figures.rs'), 'utf8'))
   const measures = [...body.matchAll(/^ {4}([A-Z])(\w+)/gm)].map(([, first, rest]) => first.toLowerCase() + rest)
@@ -62,22 +66,26 @@ test("the forms offer each of the engine's commands and figures, in words", asyn
 })
 
 for (const [name, open] of Object.entries(BROWSERS)) {
-  test(`in ${name}, lessons come out as written, with the digests of the native build`, async (t) => {
-    const site = await startSite(t)
-    const browser = await open(t)
-    if (!browser) return
-    const three = ['acks-1', 'exactly-once', 'poison']
-    const ids = name === 'Chromium' ? LESSONS : three
-    const { found } = await runPage(browser, site.url, { module: 'embedding/lab', call: 'digests', options: { ids } })
-    assert.deepEqual(found, Object.fromEntries(ids.map((id) => [id, nativeDigests(fileOf(id))])))
-    for (const id of three) {
-      const { steps, title } = await lessonOf(id)
-      await browser.navigate(`${site.url}/?lang=en#/lessons/${id}?step=${steps.length}`)
-      const shown =
-        "return document.querySelector('.lesson-verdict') && document.querySelector('.pic-cells button') && document.querySelector('h1').textContent"
-      await until(`${id} shows its verdict`, async () => (await browser.execute(shown))?.includes(title.en))
-    }
-  })
+  test(
+    `in ${name}, lessons come out as written, with the digests of the native build`,
+    { tags: name === 'Chromium' ? [] : ['tools'] },
+    async (t) => {
+      const site = await startSite(t)
+      const browser = await open(t)
+      if (!browser) return
+      const three = ['acks-1', 'exactly-once', 'poison']
+      const ids = name === 'Chromium' ? LESSONS : three
+      const { found } = await runPage(browser, site.url, { module: 'embedding/lab', call: 'digests', options: { ids } })
+      assert.deepEqual(found, Object.fromEntries(ids.map((id) => [id, nativeDigests(fileOf(id))])))
+      for (const id of three) {
+        const { steps, title } = await lessonOf(id)
+        await browser.navigate(`${site.url}/?lang=en#/lessons/${id}?step=${steps.length}`)
+        const shown =
+          "return document.querySelector('.lesson-verdict') && document.querySelector('.pic-cells button') && document.querySelector('h1').textContent"
+        await until(`${id} shows its verdict`, async () => (await browser.execute(shown))?.includes(title.en))
+      }
+    },
+  )
 }
 
 test('a learner and a teacher', async (t) => {

@@ -37,17 +37,21 @@ for (const broker of /** @type {const} */ (['kafka', 'rabbitmq', 'activemq'])) {
     return { ...open({ ...script, commands }), commands }
   }
 
-  test(`${broker}: the shop ships an order whose payment is killed before its output is stored`, () => {
-    const { until, give, count } = preset('shop')
-    until(`${done}:payment == 3`)
-    give({ do: 'crashClient', client: 'payment' })
-    if (broker !== 'kafka') for (const what of ['crash', 'start']) give({ do: `${what}QueueServer` })
-    give({ do: 'startClient', client: 'payment' })
-    const once = broker === 'kafka' ? 'processed' : 'finished'
-    until(`${once}:shipping == 12 and ${once}:email == 12`)
-    assert.ok(count(`${once}Again:payment`) >= 1)
-    assert.equal(count('refusals') + count('vanished'), 0)
-  })
+  test(
+    `${broker}: the shop ships an order whose payment is killed before its output is stored`,
+    { tags: broker === 'kafka' ? ['quick'] : [] },
+    () => {
+      const { until, give, count } = preset('shop')
+      until(`${done}:payment == 3`)
+      give({ do: 'crashClient', client: 'payment' })
+      if (broker !== 'kafka') for (const what of ['crash', 'start']) give({ do: `${what}QueueServer` })
+      give({ do: 'startClient', client: 'payment' })
+      const once = broker === 'kafka' ? 'processed' : 'finished'
+      until(`${once}:shipping == 12 and ${once}:email == 12`)
+      assert.ok(count(`${once}Again:payment`) >= 1)
+      assert.equal(count('refusals') + count('vanished'), 0)
+    },
+  )
 
   test(`${broker}: the image workers are scaled up and down`, () => {
     const { ask, until, give, count, commands } = preset('images', { uploads: { count: 20 } })

@@ -228,7 +228,7 @@ const figure = (page, chart, index = 0) =>
 
 test(
   'charts show what flows, with the figures beside them; a leader that dies is marked, told, and leads to where it is',
-  { timeout: 180_000 },
+  { timeout: 180_000, tags: ['more'] },
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
@@ -276,33 +276,39 @@ test(
   },
 )
 
-test('a pause holds the charts, and the seconds of the pause are there after it', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site, { query: 'lang=en' })
-  await goTo(page, 'charts')
-  const drawn = () =>
-    page.evaluate(() => /** @type {any} */ (document.querySelector('[data-chart=records] tabmq-chart')).data[0].at(-1))
-  await until('seconds pass', async () => (await drawn()) > 0)
-  await togglePause(page)
-  await page.waitForSelector('.pause[aria-pressed=true]', { state: 'attached' })
-  const held = await drawn()
-  const now = () => page.evaluate(() => Math.floor(Date.now() / 1000))
-  const begun = await now()
-  await until('three seconds have passed', async () => (await now()) > begun + 3)
-  assert.equal(await drawn(), held)
-  await page.click('[data-do=resume]')
-  await until('the charts go on', async () => (await drawn()) > held + 2)
-  const times = await page.evaluate(
-    () => /** @type {any} */ (document.querySelector('[data-chart=records] tabmq-chart')).data[0],
-  )
-  assert.ok(
-    times.every((at, index) => index === 0 || at === times[index - 1] + 1),
-    'no second is missing',
-  )
-})
+test(
+  'a pause holds the charts, and the seconds of the pause are there after it',
+  { timeout: 120_000, tags: ['more'] },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await openPage(browser, site, { query: 'lang=en' })
+    await goTo(page, 'charts')
+    const drawn = () =>
+      page.evaluate(() =>
+        /** @type {any} */ (document.querySelector('[data-chart=records] tabmq-chart')).data[0].at(-1),
+      )
+    await until('seconds pass', async () => (await drawn()) > 0)
+    await togglePause(page)
+    await page.waitForSelector('.pause[aria-pressed=true]', { state: 'attached' })
+    const held = await drawn()
+    const now = () => page.evaluate(() => Math.floor(Date.now() / 1000))
+    const begun = await now()
+    await until('three seconds have passed', async () => (await now()) > begun + 3)
+    assert.equal(await drawn(), held)
+    await page.click('[data-do=resume]')
+    await until('the charts go on', async () => (await drawn()) > held + 2)
+    const times = await page.evaluate(
+      () => /** @type {any} */ (document.querySelector('[data-chart=records] tabmq-chart')).data[0],
+    )
+    assert.ok(
+      times.every((at, index) => index === 0 || at === times[index - 1] + 1),
+      'no second is missing',
+    )
+  },
+)
 
-test('what happened while another view was shown is on the charts', { timeout: 120_000 }, async (t) => {
+test('what happened while another view was shown is on the charts', { timeout: 120_000, tags: ['more'] }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site)
@@ -317,7 +323,7 @@ test('what happened while another view was shown is on the charts', { timeout: 1
 
 test(
   'in Korean what brokers give as reasons is Korean, too; and what a broker that is back brings to many partitions is one line, with each in it',
-  { timeout: 120_000 },
+  { timeout: 120_000, tags: ['more'] },
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)

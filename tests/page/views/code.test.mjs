@@ -179,7 +179,7 @@ test('the code that "Copy as" shows runs here as it is', { timeout: 120_000 }, a
   assert.equal(await page.locator('.output .error').count(), 0, await output(page))
 })
 
-test("a shared program waits for Run, and leaves the visitor's code alone", async (t) => {
+test("a shared program waits for Run, and leaves the visitor's code alone", { tags: ['ci'] }, async (t) => {
   const page = await openSmall(await openChromium(t), await startSite(t))
   await run(page, "console.log('<b>주문</b>')")
   await says(page, '.output', /Done/)

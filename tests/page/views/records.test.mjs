@@ -115,7 +115,7 @@ const begins = (page, numbers) =>
 
 test(
   'a record is shown in full: key, value as JSON, text and hex, headers, and the facts of its batch',
-  { timeout: 120_000 },
+  { timeout: 120_000, tags: ['quick'] },
   async (t) => {
     const { page } = await open(t, { permissions: ['clipboard-read', 'clipboard-write'] })
     await page.evaluate(async () => {

@@ -8,4 +8,4 @@ import { FRAMES, QPID } from './program.mjs'
 const check = async (t, program) => replay(t, program, await startTabmq(t, { activemqAmqpPort: 0 }))
 
 test("tabmq gives ActiveMQ's answers over AMQP 1.0", (t) => check(t, FRAMES))
-test("tabmq gives ActiveMQ's answers to Qpid JMS", { skip: lacksJava() }, (t) => check(t, QPID))
+test("tabmq gives ActiveMQ's answers to Qpid JMS", { skip: lacksJava(), tags: ['tools'] }, (t) => check(t, QPID))

@@ -39,7 +39,7 @@ const asRecorded = (setup) => async (/** @type {TestContext} */ t) =>
 
 test('each request is allowed, refused or answered in part as by Kafka', asRecorded(SETUPS.closed))
 test('with allow.everyone.if.no.acl.found, a resource is open until it has an ACL', asRecorded(SETUPS.open))
-test('kafka-acls prints what it prints with Kafka', { skip: lacksJava() }, asRecorded(SETUPS.tool))
+test('kafka-acls prints what it prints with Kafka', { skip: lacksJava(), tags: ['tools'] }, asRecorded(SETUPS.tool))
 
 /** The APIs that refuse nobody. Those that list leave out what the user may not describe. */
 const NEVER_REFUSED = [

@@ -27,6 +27,18 @@ const asRecorded = (name) => async (t) => {
 const lacksPython = spawnSync('python3', ['-c', 'import ensurepip']).status !== 0 && 'needs Python with venv'
 
 test('requests of SASL and for credentials get the bytes that Kafka sends', asRecorded('conversations'))
-test('kafkajs logs in with each mechanism, with and without TLS, or is refused as by Kafka', asRecorded('kafkajs'))
-test('confluent-kafka logs in and manages a user as with Kafka', { skip: lacksPython }, asRecorded('confluent'))
-test('the Java client logs in and manages a user as with Kafka', { skip: lacksJava() }, asRecorded('java'))
+test(
+  'kafkajs logs in with each mechanism, with and without TLS, or is refused as by Kafka',
+  { tags: ['quick'] },
+  asRecorded('kafkajs'),
+)
+test(
+  'confluent-kafka logs in and manages a user as with Kafka',
+  { skip: lacksPython, tags: ['tools'] },
+  asRecorded('confluent'),
+)
+test(
+  'the Java client logs in and manages a user as with Kafka',
+  { skip: lacksJava(), tags: ['tools'] },
+  asRecorded('java'),
+)

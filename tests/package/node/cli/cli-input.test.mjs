@@ -152,7 +152,7 @@ test('produce uses each field of a line, or refuses the line', async (t) => {
   assert.equal(await consume('c'), lines.replaceAll('"topic":"b"', '"topic":"c"'))
 })
 
-test('a moved message keeps its properties, the types of its headers, and its body', async (t) => {
+test('a moved message keeps its properties, the types of its headers, and its body', { tags: ['ci'] }, async (t) => {
   const { amqpUrl, managementUrl } = await listening(t)
   const { channel } = await client(t, amqpUrl)
   await channel.assertQueue('dlq')

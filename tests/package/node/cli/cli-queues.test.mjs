@@ -66,32 +66,36 @@ test('wrong flags, files and ports get one sentence', async (t) => {
   }
 })
 
-test('with --journal, queues outlive the command, and a second command takes them over', async (t) => {
-  const [journal] = await (await open(t, { brokers: 1, config: {} })).listen()
-  const killed = await serving(t, '--journal', journal, '--definitions', await fileOf(t, JSON.stringify(DEFINITIONS)))
-  assert.doesNotMatch(killed.printed.out, /broker 1/)
-  const { channel } = await client(t, killed.amqpUrl)
-  for (const text of ['one', 'two']) channel.sendToQueue('orders', Buffer.from(text), { persistent: true })
-  await channel.waitForConfirms()
-  killed.child.kill('SIGKILL')
+test(
+  'with --journal, queues outlive the command, and a second command takes them over',
+  { tags: ['ci'] },
+  async (t) => {
+    const [journal] = await (await open(t, { brokers: 1, config: {} })).listen()
+    const killed = await serving(t, '--journal', journal, '--definitions', await fileOf(t, JSON.stringify(DEFINITIONS)))
+    assert.doesNotMatch(killed.printed.out, /broker 1/)
+    const { channel } = await client(t, killed.amqpUrl)
+    for (const text of ['one', 'two']) channel.sendToQueue('orders', Buffer.from(text), { persistent: true })
+    await channel.waitForConfirms()
+    killed.child.kill('SIGKILL')
 
-  const first = await serving(t, '--journal', journal)
-  // A command that can't open its port leaves the journal to the one that has the port.
-  assert.equal((await tabmq(t, '--journal', journal, '--amqp-port', new URL(first.amqpUrl).port).closed)[0], 1)
-  const taken = await api(first.managementUrl, 'queues/%2F/orders/get', 'POST', {
-    count: 1,
-    ackmode: 'ack_requeue_false',
-    encoding: 'auto',
-  })
-  assert.equal(taken.body[0].payload, 'one')
+    const first = await serving(t, '--journal', journal)
+    // A command that can't open its port leaves the journal to the one that has the port.
+    assert.equal((await tabmq(t, '--journal', journal, '--amqp-port', new URL(first.amqpUrl).port).closed)[0], 1)
+    const taken = await api(first.managementUrl, 'queues/%2F/orders/get', 'POST', {
+      count: 1,
+      ackmode: 'ack_requeue_false',
+      encoding: 'auto',
+    })
+    assert.equal(taken.body[0].payload, 'one')
 
-  const second = await serving(t, '--journal', journal)
-  await api(first.managementUrl, 'vhosts/late', 'PUT').catch(() => {})
-  assert.deepEqual(await first.closed, [1, null])
-  assert.match(first.printed.err, /^tabmq: the queue server has failed: /m)
-  assert.equal(String(await take((await client(t, second.amqpUrl)).channel)), 'two')
-  assert.equal((await api(second.managementUrl, 'vhosts/late')).status, 404)
-})
+    const second = await serving(t, '--journal', journal)
+    await api(first.managementUrl, 'vhosts/late', 'PUT').catch(() => {})
+    assert.deepEqual(await first.closed, [1, null])
+    assert.match(first.printed.err, /^tabmq: the queue server has failed: /m)
+    assert.equal(String(await take((await client(t, second.amqpUrl)).channel)), 'two')
+    assert.equal((await api(second.managementUrl, 'vhosts/late')).status, 404)
+  },
+)
 
 test('with --journal, the command says why it gets no transactional id', async (t) => {
   const config = { 'transaction.state.log.replication.factor': 3 }

@@ -15,7 +15,7 @@ const LIMIT = { timeout: 120_000 }
 
 const untilReady = ({ printed }) => until('the command is ready', () => /^ready$/m.test(printed.out))
 
-test('the command ignores its input, and ends cleanly when that closes', LIMIT, async (t) => {
+test('the command ignores its input, and ends cleanly when that closes', { ...LIMIT, tags: ['ci'] }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-'))
   defer(t, () => rm(folder, { recursive: true }))
   const command = tabmq(t, ...FLAGS, '--amqp-port', '0', '--data-dir', folder)

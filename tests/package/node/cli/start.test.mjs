@@ -84,7 +84,7 @@ services:
     assert.deepEqual(await shapes(kafka), ['a:5:1', 'b:2:1'])
   })
 
-test('a wrong file or flag is refused without its secrets', async (t) => {
+test('a wrong file or flag is refused without its secrets', { tags: ['ci'] }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-'))
   defer(t, () => rm(folder, { recursive: true }))
   let count = 0
@@ -159,7 +159,7 @@ test('wrong topics are refused by name', async () => {
     await assert.rejects(createCluster({ topics }), { name: 'TabmqOptionError', option: 'topics', message })
 })
 
-test('reset leaves the cluster as at its start', async (t) => {
+test('reset leaves the cluster as at its start', { tags: ['ci'] }, async (t) => {
   const cluster = await open(t, { config: {}, topics: ['orders:3:2', { topic: 'users', numPartitions: 1 }] })
   const kafka = cluster.kafka()
   const atStart = ['orders:3:2', 'users:1:1']

@@ -85,7 +85,7 @@ async function start(t) {
 const withoutTopic = (lines) => lines.replace(/^{"topic":"\w+"/gm, '{')
 const KEEP = '--property parse.timestamp=true'
 
-test('decoded records are copied byte for byte', async (t) => {
+test('decoded records are copied byte for byte', { tags: ['ci'] }, async (t) => {
   const { registry, register, send, consume, produce } = await start(t)
   const { id, guid } = await register('events', EVENTS, 'PROTOBUF')
   const key = await register('keys', '{}', 'JSON')

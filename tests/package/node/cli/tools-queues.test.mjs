@@ -101,7 +101,7 @@ test('looking at a queue', async (t) => {
   })
 })
 
-test('a tool that changes data refuses what it would ignore', async (t) => {
+test('a tool that changes data refuses what it would ignore', { tags: ['more'] }, async (t) => {
   const { amqpUrl, addresses } = await listening(t)
   const produce = `produce --topic t --bootstrap-server ${addresses[0]}`
   for (const [line, refusal] of /** @type {[string, RegExp][]} */ ([
@@ -116,7 +116,7 @@ test('a tool that changes data refuses what it would ignore', async (t) => {
     assert.match((await run(line, { input: 'a', status: 2 })).err, refusal, line)
 })
 
-test('produce sends plain text beside a registry, as its refusal advises', async (t) => {
+test('produce sends plain text beside a registry, as its refusal advises', { tags: ['more'] }, async (t) => {
   const { addresses } = await listening(t)
   const at = `--topic t --bootstrap-server ${addresses[0]}`
   const produce = `produce ${at} --registry http://localhost:8081`

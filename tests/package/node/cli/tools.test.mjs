@@ -10,7 +10,7 @@ import { run } from './run-tool.mjs'
 
 const SIGNALS = { skip: process.platform === 'win32' && 'a test can send signals on Unix only' }
 
-test('the console tools', async (t) => {
+test('the console tools', { tags: ['quick'] }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: { 'group.initial.rebalance.delay.ms': 0 } })
   const addresses = await cluster.listen({ port: 0, amqpPort: 0, managementPort: 0, registryPort: 0 })
   const at = `--bootstrap-server ${addresses[0]}`

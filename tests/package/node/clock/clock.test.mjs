@@ -13,4 +13,6 @@ async function run(app, ...given) {
 test('after 8 days of sleep, records, retention and delays follow the date, and nobody is fenced', () =>
   run('app.mjs', '192'))
 test('a clock that is set back by 8 hours stalls and expires nothing', () => run('app.mjs', '-8'))
-test('queues survive a restart after the clock is set back, and TTLs follow the date', () => run('queues.mjs'))
+test('queues survive a restart after the clock is set back, and TTLs follow the date', { tags: ['more'] }, () =>
+  run('queues.mjs'),
+)

@@ -115,36 +115,40 @@ process.env.TABMQ_PASSWORD = 'f-secret'
 
 for (const [title, { services, flags = [], admits, outside, local, warns }] of Object.entries(SETUPS))
   for (const host of process.platform === 'linux' ? [undefined, OUTSIDE] : [undefined])
-    test(`each port admits only its own users: ${title}, ${host ? 'with' : 'without'} --host`, async (t) => {
-      const folder = folderWith(t, { 'compose.yml': { services }, ...FILES })
-      const given = [
-        ...flags.map((flag) => (flag in FILES ? join(folder, flag) : flag)),
-        ...(host ? ['--host', host] : []),
-      ]
-      const { rows, at, printed } = await start(t, '--config-file', folder, '--control-port', '0', '--ui', ...given)
-      const expected = { ...admits, ...(host && outside), page: [] }
-      const keyOf = (name) => Object.keys(expected).find((key) => name.startsWith(key))
-      assert.deepEqual(new Set(rows.map(([name]) => keyOf(name))), new Set(Object.keys(expected)), printed.out)
-      const checks = rows.map(async ([name, address, login]) => {
-        const logins = expected[keyOf(name)]
-        if (!logins) return assert.equal(address, 'closed', name)
-        const isLocal = /management|control|page/.test(name) || local?.test(name)
-        assert.equal(address.split(':')[0], (!isLocal && host) || '127.0.0.1', name)
-        const getsIn = GETS_IN[Object.keys(GETS_IN).find((kind) => name.includes(kind))]
-        const results = await Promise.all(ANYBODY.map((one) => getsIn(address, one)))
-        assert.deepEqual({ [name]: ANYBODY.filter((_, index) => results[index]) }, { [name]: logins })
-        assert.equal(
-          /^(none|guest)$/.test(login),
-          GUEST.some((one) => logins.includes(one)),
-          `${name}: ${login}`,
-        )
-      })
-      await Promise.all(checks)
-      assert.ok(await GETS_IN.page(at.page, /join=(\w+)/.exec(printed.out)[1]))
-      assert.equal((await call(at.control, '', 'GET /ready')).ok, !flags.includes('--user'))
-      if (warns) await until(`a warning matches ${warns}`, () => warns.test(printed.err))
-      assert.doesNotMatch(printed.out + printed.err, /-secret/)
-    })
+    test(
+      `each port admits only its own users: ${title}, ${host ? 'with' : 'without'} --host`,
+      { tags: host ? [] : ['more'] },
+      async (t) => {
+        const folder = folderWith(t, { 'compose.yml': { services }, ...FILES })
+        const given = [
+          ...flags.map((flag) => (flag in FILES ? join(folder, flag) : flag)),
+          ...(host ? ['--host', host] : []),
+        ]
+        const { rows, at, printed } = await start(t, '--config-file', folder, '--control-port', '0', '--ui', ...given)
+        const expected = { ...admits, ...(host && outside), page: [] }
+        const keyOf = (name) => Object.keys(expected).find((key) => name.startsWith(key))
+        assert.deepEqual(new Set(rows.map(([name]) => keyOf(name))), new Set(Object.keys(expected)), printed.out)
+        const checks = rows.map(async ([name, address, login]) => {
+          const logins = expected[keyOf(name)]
+          if (!logins) return assert.equal(address, 'closed', name)
+          const isLocal = /management|control|page/.test(name) || local?.test(name)
+          assert.equal(address.split(':')[0], (!isLocal && host) || '127.0.0.1', name)
+          const getsIn = GETS_IN[Object.keys(GETS_IN).find((kind) => name.includes(kind))]
+          const results = await Promise.all(ANYBODY.map((one) => getsIn(address, one)))
+          assert.deepEqual({ [name]: ANYBODY.filter((_, index) => results[index]) }, { [name]: logins })
+          assert.equal(
+            /^(none|guest)$/.test(login),
+            GUEST.some((one) => logins.includes(one)),
+            `${name}: ${login}`,
+          )
+        })
+        await Promise.all(checks)
+        assert.ok(await GETS_IN.page(at.page, /join=(\w+)/.exec(printed.out)[1]))
+        assert.equal((await call(at.control, '', 'GET /ready')).ok, !flags.includes('--user'))
+        if (warns) await until(`a warning matches ${warns}`, () => warns.test(printed.err))
+        assert.doesNotMatch(printed.out + printed.err, /-secret/)
+      },
+    )
 
 test("a queue service whose login or TLS can't be enforced stays closed, and the cause is named", (t) => {
   const conf = (text, ports = ['5672']) => [mq({}, { ports, volumes: ['./file:/etc/rabbitmq/rabbitmq.conf'] }), text]

@@ -321,7 +321,7 @@ test('the authorizer that a restore has stored holds beside a file without one',
   }
 })
 
-test("beside a file's unknown authorizer, only the ports without Kafka's data open", async (t) => {
+test("beside a file's unknown authorizer, only the ports without Kafka's data open", { tags: ['more'] }, async (t) => {
   const k = kafka({ KAFKA_AUTHORIZER_CLASS_NAME: 'com.Opa', KAFKA_CREATE_TOPICS: 'salaries:1:1' }, { ports: ['9092'] })
   const folder = folderWith(t, { 'compose.yml': { services: { k, mq: { image: 'rabbitmq:4', ports: ['5672'] } } } })
   const { at } = await start(t, '--config-file', folder, '--control-port', '0', '--registry-port', '0')
@@ -330,26 +330,32 @@ test("beside a file's unknown authorizer, only the ports without Kafka's data op
   await assertSeparate(t, `amqp://${at['mq AMQP']}`)
 })
 
-test('a data folder keeps its authorizer, also against the queues of an earlier start', async (t) => {
-  const folder = folderWith(t, {})
-  const ports = ['--data-dir', folder, '--amqp-port', '0', '--control-port', '0', '--host', '127.0.0.1']
-  const config = ['--config', `authorizer.class.name=${STANDARD}`, '--config', 'super.users=User:admin']
-  let run = await start(t, ...ports, '--topic', 'salaries', '--user', 'ann:p')
-  const queueClient = () => client(t, `amqp://ann:p@${run.at.AMQP}`)
-  await (await queueClient()).channel.assertQueue('copy', { arguments: { 'x-kafka-topic': 'salaries' } })
-  await run.stop()
-  await (await start(t, ...ports, ...config)).stop()
+test(
+  'a data folder keeps its authorizer, also against the queues of an earlier start',
+  { tags: ['more'] },
+  async (t) => {
+    const folder = folderWith(t, {})
+    const ports = ['--data-dir', folder, '--amqp-port', '0', '--control-port', '0', '--host', '127.0.0.1']
+    const config = ['--config', `authorizer.class.name=${STANDARD}`, '--config', 'super.users=User:admin']
+    let run = await start(t, ...ports, '--topic', 'salaries', '--user', 'ann:p')
+    const queueClient = () => client(t, `amqp://ann:p@${run.at.AMQP}`)
+    await (await queueClient()).channel.assertQueue('copy', { arguments: { 'x-kafka-topic': 'salaries' } })
+    await run.stop()
+    await (await start(t, ...ports, ...config)).stop()
 
-  run = await start(t, ...ports, '--user', 'ann:p', '--user', 'admin:p')
-  await clientAt(t, run.at['Kafka SASL_PLAINTEXT'], 'admin').send('salaries')
-  await assert.rejects(clientAt(t, run.at['Kafka SASL_PLAINTEXT'], 'ann').send('salaries'), DENIED)
-  await until('the old queue is cut off', () => /no queue or stream can use the topic 'salaries'/.test(run.printed.err))
-  assert.equal(await (await queueClient()).channel.get('copy'), false)
-  assert.deepEqual(
-    await Promise.all(['GET /ready', 'GET /snapshot'].map((route) => statusOf(run.at.control, 'ann:p', route))),
-    [200, 403],
-  )
-})
+    run = await start(t, ...ports, '--user', 'ann:p', '--user', 'admin:p')
+    await clientAt(t, run.at['Kafka SASL_PLAINTEXT'], 'admin').send('salaries')
+    await assert.rejects(clientAt(t, run.at['Kafka SASL_PLAINTEXT'], 'ann').send('salaries'), DENIED)
+    await until('the old queue is cut off', () =>
+      /no queue or stream can use the topic 'salaries'/.test(run.printed.err),
+    )
+    assert.equal(await (await queueClient()).channel.get('copy'), false)
+    assert.deepEqual(
+      await Promise.all(['GET /ready', 'GET /snapshot'].map((route) => statusOf(run.at.control, 'ann:p', route))),
+      [200, 403],
+    )
+  },
+)
 
 test("a snapshot's rules hold after --load and at the control port, unless --insecure-ports lifts them", async (t) => {
   const source = await open(t, {
@@ -408,20 +414,24 @@ test("a restore keeps RabbitMQ's permissions and topic permissions", async (t) =
   await assert.rejects(publishing.waitForConfirms(), /channel closed/)
 })
 
-test('User:ANONYMOUS as a super user opens the control port only beside a listener without a login', async (t) => {
-  const flags = [
-    '--config',
-    `authorizer.class.name=${STANDARD}`,
-    '--config',
-    'super.users=User:ANONYMOUS',
-    '--control-port',
-    '0',
-  ]
-  const [anonymous, secured] = await Promise.all([start(t, ...flags), start(t, ...flags, '--user', 'ann:p')])
-  assert.equal(await GETS_IN.control(anonymous.at.control, ''), true)
-  assert.equal(await GETS_IN.control(secured.at.control, 'ann:p'), false)
-  assert.match(secured.printed.err, /the control port serves only \/ready and \/health/)
-})
+test(
+  'User:ANONYMOUS as a super user opens the control port only beside a listener without a login',
+  { tags: ['more'] },
+  async (t) => {
+    const flags = [
+      '--config',
+      `authorizer.class.name=${STANDARD}`,
+      '--config',
+      'super.users=User:ANONYMOUS',
+      '--control-port',
+      '0',
+    ]
+    const [anonymous, secured] = await Promise.all([start(t, ...flags), start(t, ...flags, '--user', 'ann:p')])
+    assert.equal(await GETS_IN.control(anonymous.at.control, ''), true)
+    assert.equal(await GETS_IN.control(secured.at.control, 'ann:p'), false)
+    assert.match(secured.printed.err, /the control port serves only \/ready and \/health/)
+  },
+)
 
 test('a start counts the ACLs that the file has lost, and a wait at the control port names a refusal', async (t) => {
   const k = kafka({ KAFKA_AUTHORIZER_CLASS_NAME: STANDARD, KAFKA_SUPER_USERS: 'User:admin' }, { ports: ['9092'] })

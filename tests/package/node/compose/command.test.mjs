@@ -216,14 +216,18 @@ test("a file's Kafka starts beside the container of its RabbitMQ", async (t) => 
   ])
 })
 
-test('with --user and --host, the queue ports of a file with a SASL listener ask for that login', async (t) => {
-  const k = kafka({ KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092' }, { ports: ['9092'] })
-  const folder = folderWith(t, { 'compose.yml': { services: { k, mq: { image: 'rabbitmq', ports: ['5672'] } } } })
-  const { printed } = await up(t, '--config-file', folder, '--user', 'app:secret', '--host', '0.0.0.0')
-  const [, address] = /amqp:\/\/(\S+)/.exec(printed.out)
-  await client(t, `amqp://app:secret@${address}`)
-  await assert.rejects(client(t, `amqp://${address}`), /ACCESS.REFUSED/)
-})
+test(
+  'with --user and --host, the queue ports of a file with a SASL listener ask for that login',
+  { tags: ['ci'] },
+  async (t) => {
+    const k = kafka({ KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092' }, { ports: ['9092'] })
+    const folder = folderWith(t, { 'compose.yml': { services: { k, mq: { image: 'rabbitmq', ports: ['5672'] } } } })
+    const { printed } = await up(t, '--config-file', folder, '--user', 'app:secret', '--host', '0.0.0.0')
+    const [, address] = /amqp:\/\/(\S+)/.exec(printed.out)
+    await client(t, `amqp://app:secret@${address}`)
+    await assert.rejects(client(t, `amqp://${address}`), /ACCESS.REFUSED/)
+  },
+)
 
 test('each port that is published for a listener opens, with the certificate of the file', async (t) => {
   const [{ cert, key }, first] = await Promise.all([certificate(t), freePorts(3)])
@@ -245,75 +249,85 @@ test('each port that is published for a listener opens, with the certificate of 
   }
 })
 
-test("RabbitMQ's default user replaces guest on a new server, and --user replaces the default user", async (t) => {
-  const environment = { RABBITMQ_DEFAULT_USER: 'app', RABBITMQ_DEFAULT_PASS: 'secret' }
-  const mq = { image: 'rabbitmq', ports: ['5672', '15672', '61613'], environment }
-  const shovel = {
-    'src-uri': 'amqp://app:secret@mq:5672',
-    'src-queue': 'jobs',
-    'dest-uri': 'amqp://',
-    'dest-queue': 'b',
-  }
-  const script = `rabbitmqadmin declare queue name=jobs; rabbitmqadmin declare binding source=missing destination=jobs
+test(
+  "RabbitMQ's default user replaces guest on a new server, and --user replaces the default user",
+  { tags: ['ci'] },
+  async (t) => {
+    const environment = { RABBITMQ_DEFAULT_USER: 'app', RABBITMQ_DEFAULT_PASS: 'secret' }
+    const mq = { image: 'rabbitmq', ports: ['5672', '15672', '61613'], environment }
+    const shovel = {
+      'src-uri': 'amqp://app:secret@mq:5672',
+      'src-queue': 'jobs',
+      'dest-uri': 'amqp://',
+      'dest-queue': 'b',
+    }
+    const script = `rabbitmqadmin declare queue name=jobs; rabbitmqadmin declare binding source=missing destination=jobs
     rabbitmqctl set_parameter shovel s '${JSON.stringify(shovel)}'`
-  const init = { image: 'rabbitmq', command: ['sh', '-c', script] }
-  const folder = folderWith(t, {
-    'compose.yml': {
-      services: {
-        mq,
-        init,
-        jms: {
-          image: 'rmohr/activemq',
-          ports: ['61613'],
-          environment: { ACTIVEMQ_USERNAME: 'app', ACTIVEMQ_PASSWORD: 'secret' },
+    const init = { image: 'rabbitmq', command: ['sh', '-c', script] }
+    const folder = folderWith(t, {
+      'compose.yml': {
+        services: {
+          mq,
+          init,
+          jms: {
+            image: 'rmohr/activemq',
+            ports: ['61613'],
+            environment: { ACTIVEMQ_USERNAME: 'app', ACTIVEMQ_PASSWORD: 'secret' },
+          },
         },
       },
-    },
-  })
-  async function start(...flags) {
-    const command = await up(t, '--config-file', folder, '--control-port', '0', ...flags)
-    const [api, control] = ['management API', 'control port'].map(
-      (name) => new RegExp(`${name} is at (.*)`).exec(command.printed.out)[1],
+    })
+    async function start(...flags) {
+      const command = await up(t, '--config-file', folder, '--control-port', '0', ...flags)
+      const [api, control] = ['management API', 'control port'].map(
+        (name) => new RegExp(`${name} is at (.*)`).exec(command.printed.out)[1],
+      )
+      const call = (login, url, options = {}) =>
+        fetch(url, { headers: { authorization: `Basic ${btoa(login)}` }, ...options })
+      const names = async (login, list) =>
+        (await (await call(login, `${api}/api/${list}`)).json()).map(({ name }) => name)
+      return { ...command, api, control, call, names }
+    }
+
+    const first = await start('--data-dir', join(folder, 'data'))
+    assert.ok(
+      first.lines.includes('skipped init: tabmq runs no container, but applied some of the setup commands'),
+      first.printed.out,
     )
-    const call = (login, url, options = {}) =>
-      fetch(url, { headers: { authorization: `Basic ${btoa(login)}` }, ...options })
-    const names = async (login, list) =>
-      (await (await call(login, `${api}/api/${list}`)).json()).map(({ name }) => name)
-    return { ...command, api, control, call, names }
-  }
+    await until('the binding is named', () =>
+      /ignored the command rabbitmqadmin declare binding of init: .*missing/.test(first.printed.err),
+    )
+    assert.deepEqual(
+      [await first.names('app:secret', 'users'), await first.names('app:secret', 'shovels')],
+      [['app'], ['s']],
+    )
+    assert.equal((await first.call('app:secret', `${first.control}/reset`, { method: 'POST' })).status, 200)
+    assert.deepEqual(await first.names('app:secret', 'users'), ['app'])
+    assert.ok((await first.names('app:secret', 'queues')).includes('jobs'))
+    const { services } = await (await fetch(`${first.control}/ready`)).json()
+    assert.deepEqual(
+      services.map(({ name, stompUrl }) => [
+        name,
+        first.printed.out.match(`started ${name} at .*${stompUrl}`) !== null,
+      ]),
+      [
+        ['mq', true],
+        ['jms', true],
+      ],
+    )
+    await first.call('app:secret', `${first.api}/api/users/guest`, {
+      method: 'PUT',
+      body: '{"password":"x","tags":""}',
+    })
+    first.child.kill()
+    await first.closed
 
-  const first = await start('--data-dir', join(folder, 'data'))
-  assert.ok(
-    first.lines.includes('skipped init: tabmq runs no container, but applied some of the setup commands'),
-    first.printed.out,
-  )
-  await until('the binding is named', () =>
-    /ignored the command rabbitmqadmin declare binding of init: .*missing/.test(first.printed.err),
-  )
-  assert.deepEqual(
-    [await first.names('app:secret', 'users'), await first.names('app:secret', 'shovels')],
-    [['app'], ['s']],
-  )
-  assert.equal((await first.call('app:secret', `${first.control}/reset`, { method: 'POST' })).status, 200)
-  assert.deepEqual(await first.names('app:secret', 'users'), ['app'])
-  assert.ok((await first.names('app:secret', 'queues')).includes('jobs'))
-  const { services } = await (await fetch(`${first.control}/ready`)).json()
-  assert.deepEqual(
-    services.map(({ name, stompUrl }) => [name, first.printed.out.match(`started ${name} at .*${stompUrl}`) !== null]),
-    [
-      ['mq', true],
-      ['jms', true],
-    ],
-  )
-  await first.call('app:secret', `${first.api}/api/users/guest`, { method: 'PUT', body: '{"password":"x","tags":""}' })
-  first.child.kill()
-  await first.closed
-
-  const [again, flagged] = await Promise.all([start('--data-dir', join(folder, 'data')), start('--user', 'me:pw')])
-  assert.deepEqual(await again.names('app:secret', 'users'), ['app', 'guest'])
-  assert.equal((await flagged.call('app:secret', `${flagged.api}/api/whoami`)).status, 401)
-  assert.deepEqual([await flagged.names('me:pw', 'users'), await flagged.names('me:pw', 'shovels')], [[], ['s']])
-})
+    const [again, flagged] = await Promise.all([start('--data-dir', join(folder, 'data')), start('--user', 'me:pw')])
+    assert.deepEqual(await again.names('app:secret', 'users'), ['app', 'guest'])
+    assert.equal((await flagged.call('app:secret', `${flagged.api}/api/whoami`)).status, 401)
+    assert.deepEqual([await flagged.names('me:pw', 'users'), await flagged.names('me:pw', 'shovels')], [[], ['s']])
+  },
+)
 
 test('the URLs have a host that the certificate names', async (t) => {
   const { cert, certFile, keyFile } = await certificate(t, 'DNS:localhost')

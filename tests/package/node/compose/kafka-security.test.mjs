@@ -226,67 +226,72 @@ test('--listener is no way around the login of a file', async (t) => {
 })
 
 for (const type of /** @type {const} */ (['p12', 'jks']))
-  test(`a listener with ${type} stores admits only the client certificates that it trusts`, async (t) => {
-    const [server, ca, stranger, port] = await Promise.all([
-      certificate(t),
-      certificate(t),
-      certificate(t),
-      freePorts(3),
-    ])
-    const environment = {
-      ...jaas(),
-      KAFKA_LISTENERS: 'SSL://:1,SASL_SSL://:2,SSL_TEAM://:3',
-      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'SSL_TEAM:SSL',
-      KAFKA_SSL_KEYSTORE_FILENAME: `keys.${type}`,
-      KAFKA_SSL_KEYSTORE_CREDENTIALS: 'password',
-      KAFKA_SSL_KEY_PASSWORD: 'for-key',
-      KAFKA_SSL_TRUSTSTORE_FILENAME: `trust.${type}`,
-      KAFKA_SSL_TRUSTSTORE_CREDENTIALS: 'password',
-      KAFKA_SSL_CLIENT_AUTH: 'required',
-      KAFKA_LISTENER_NAME_SSL__TEAM_SSL_TRUSTSTORE_LOCATION: '/etc/kafka/secrets/team.pem',
-      KAFKA_LISTENER_NAME_SASL__SSL_SSL_KEYSTORE_LOCATION: '/etc/kafka/secrets/weak.pem',
-    }
-    const more = { ports: [`${port}-${port + 2}:1-3`], volumes: ['.:/etc/kafka/secrets'] }
-    const cwd = folderWith(t, {
-      'compose.yml': { services: { k: kafka(environment, more) } },
-      password: 'secret\n',
-      extensions: 'basicConstraints=CA:TRUE',
-      server: server.key + server.cert,
-      ca: ca.key + ca.cert,
-      'ca.pem': ca.cert,
-      key: stranger.key,
-    })
-    const run = (tool, words) => execFileSync(tool, words.split(' '), { cwd, stdio: 'pipe' })
-    run('openssl', 'pkcs12 -export -in server -out keys.p12 -passout pass:secret')
-    run('openssl', 'pkcs12 -export -nokeys -in ca -out trust.p12 -passout pass:secret')
-    if (type === 'jks') {
-      run(
-        'keytool',
-        '-importkeystore -srckeystore keys.p12 -srcstorepass secret -srcalias 1 -destkeystore keys.jks -deststoretype JKS -deststorepass secret -destkeypass for-key',
-      )
-      run('keytool', '-importcert -noprompt -file ca.pem -keystore trust.jks -storetype JKS -storepass secret')
-    }
-    function signed(name, issuer, flags = '-sha256') {
-      run('openssl', `req -new -key key -subj /CN=${name} -out request`)
-      run('openssl', `x509 -req -in request -CA ${issuer} -CAcreateserial ${flags} -out ${name}.pem`)
-      return { key: stranger.key, cert: readFileSync(join(cwd, `${name}.pem`)) }
-    }
-    const team = signed('team', 'ca', '-sha256 -extfile extensions')
-    const ann = signed('ann', 'team.pem -CAkey key')
-    const bob = signed('bob', 'ca')
-    ann.cert = Buffer.concat([ann.cert, team.cert])
-    writeFileSync(join(cwd, 'weak.pem'), stranger.key + signed('weak', 'ca', '-sha1').cert)
-    await up(t, cwd)
-    const ssl = { ca: server.cert }
-    const admitted = (at) => Promise.all([ann, bob, stranger, {}].map((own) => getsIn(at, { ssl: { ...ssl, ...own } })))
-    assert.deepEqual(await admitted(port), [true, true, false, false])
-    assert.deepEqual(await admitted(port + 2), [true, false, false, false])
-    assert.ok(await getsIn(port + 1, { ssl: { rejectUnauthorized: false }, ...login('plain', 'app', 'secret') }))
+  test(
+    `a listener with ${type} stores admits only the client certificates that it trusts`,
+    { tags: type === 'jks' ? ['tools'] : [] },
+    async (t) => {
+      const [server, ca, stranger, port] = await Promise.all([
+        certificate(t),
+        certificate(t),
+        certificate(t),
+        freePorts(3),
+      ])
+      const environment = {
+        ...jaas(),
+        KAFKA_LISTENERS: 'SSL://:1,SASL_SSL://:2,SSL_TEAM://:3',
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'SSL_TEAM:SSL',
+        KAFKA_SSL_KEYSTORE_FILENAME: `keys.${type}`,
+        KAFKA_SSL_KEYSTORE_CREDENTIALS: 'password',
+        KAFKA_SSL_KEY_PASSWORD: 'for-key',
+        KAFKA_SSL_TRUSTSTORE_FILENAME: `trust.${type}`,
+        KAFKA_SSL_TRUSTSTORE_CREDENTIALS: 'password',
+        KAFKA_SSL_CLIENT_AUTH: 'required',
+        KAFKA_LISTENER_NAME_SSL__TEAM_SSL_TRUSTSTORE_LOCATION: '/etc/kafka/secrets/team.pem',
+        KAFKA_LISTENER_NAME_SASL__SSL_SSL_KEYSTORE_LOCATION: '/etc/kafka/secrets/weak.pem',
+      }
+      const more = { ports: [`${port}-${port + 2}:1-3`], volumes: ['.:/etc/kafka/secrets'] }
+      const cwd = folderWith(t, {
+        'compose.yml': { services: { k: kafka(environment, more) } },
+        password: 'secret\n',
+        extensions: 'basicConstraints=CA:TRUE',
+        server: server.key + server.cert,
+        ca: ca.key + ca.cert,
+        'ca.pem': ca.cert,
+        key: stranger.key,
+      })
+      const run = (tool, words) => execFileSync(tool, words.split(' '), { cwd, stdio: 'pipe' })
+      run('openssl', 'pkcs12 -export -in server -out keys.p12 -passout pass:secret')
+      run('openssl', 'pkcs12 -export -nokeys -in ca -out trust.p12 -passout pass:secret')
+      if (type === 'jks') {
+        run(
+          'keytool',
+          '-importkeystore -srckeystore keys.p12 -srcstorepass secret -srcalias 1 -destkeystore keys.jks -deststoretype JKS -deststorepass secret -destkeypass for-key',
+        )
+        run('keytool', '-importcert -noprompt -file ca.pem -keystore trust.jks -storetype JKS -storepass secret')
+      }
+      function signed(name, issuer, flags = '-sha256') {
+        run('openssl', `req -new -key key -subj /CN=${name} -out request`)
+        run('openssl', `x509 -req -in request -CA ${issuer} -CAcreateserial ${flags} -out ${name}.pem`)
+        return { key: stranger.key, cert: readFileSync(join(cwd, `${name}.pem`)) }
+      }
+      const team = signed('team', 'ca', '-sha256 -extfile extensions')
+      const ann = signed('ann', 'team.pem -CAkey key')
+      const bob = signed('bob', 'ca')
+      ann.cert = Buffer.concat([ann.cert, team.cert])
+      writeFileSync(join(cwd, 'weak.pem'), stranger.key + signed('weak', 'ca', '-sha1').cert)
+      await up(t, cwd)
+      const ssl = { ca: server.cert }
+      const admitted = (at) =>
+        Promise.all([ann, bob, stranger, {}].map((own) => getsIn(at, { ssl: { ...ssl, ...own } })))
+      assert.deepEqual(await admitted(port), [true, true, false, false])
+      assert.deepEqual(await admitted(port + 2), [true, false, false, false])
+      assert.ok(await getsIn(port + 1, { ssl: { rejectUnauthorized: false }, ...login('plain', 'app', 'secret') }))
 
-    writeFileSync(join(cwd, 'password'), 'hunter2')
-    const { printed } = tabmq(t, '--config-file', cwd, '--port', '0')
-    await until('the cause is named', () =>
-      /SSL stays closed, because its keystore .* another password/.test(printed.err),
-    )
-    assert.doesNotMatch(printed.err, /hunter2/)
-  })
+      writeFileSync(join(cwd, 'password'), 'hunter2')
+      const { printed } = tabmq(t, '--config-file', cwd, '--port', '0')
+      await until('the cause is named', () =>
+        /SSL stays closed, because its keystore .* another password/.test(printed.err),
+      )
+      assert.doesNotMatch(printed.err, /hunter2/)
+    },
+  )

@@ -125,69 +125,81 @@ test("an open ActiveMQ can't read, change or list RabbitMQ's queues, or Kafka's 
     assert.equal(await GETS_IN[kind](run.at[`jms ${kind}`], ''), false, kind)
 })
 
-test('stored data stays apart after a restart, a reset and a restore, and with --user', async (t) => {
-  const up = project(t)
-  const first = await up()
-  await fill(await first.channel(), 'orders')
-  for (const text of ['one', 'two']) await send(await first.stomp(), `/queue/${text}`, text)
-  await first.stop()
-
-  const run = await up()
-  const snapshot = await (await run.ask('control', 'GET /snapshot')).arrayBuffer()
-  await run.ask('control', 'POST /reset')
-  assert.ok(await GETS_IN.OpenWire(run.at['jms OpenWire'], ''))
-  await run.ask('control', 'POST /restore', snapshot)
-  const stomp = await run.stomp()
-  assert.equal(await firstOf(stomp, '/queue/one'), 'one')
-  await send(stomp, '/queue/orders', 'open')
-  assert.equal(await firstOf(stomp, '/queue/orders'), 'open')
-  assert.equal((await (await run.channel()).checkQueue('orders')).messageCount, 1)
-  await run.stop()
-
-  const secured = await up('--user', ROB)
-  assert.equal(await firstOf(await secured.stomp({ login: 'rob', passcode: 'secret' }), '/queue/two'), 'two')
-})
-
-test("stored data opens ActiveMQ's ports only if it has nothing of ActiveMQ in RabbitMQ's virtual hosts", async (t) => {
-  const login = { login: 'rob', passcode: 'secret', 'client-id': 'c' }
-  const subscription = { destination: '/topic/a', id: 1, 'activemq.subscriptionName': 's' }
-  /** @type {[boolean, (run: Awaited<ReturnType<ReturnType<typeof project>>>) => Promise<unknown>][]} */
-  const cases = [
-    [true, async (run) => fill(await run.channel(), 'orders')],
-    [false, async (run) => send(await run.stomp(login), '/queue/orders', 'private')],
-    [false, async (run) => send(await run.stomp(login), '/queue/orders', 'private', { AMQ_SCHEDULED_DELAY: 1e9 })],
-    [false, async (run) => (await run.stomp(login)).call('SUBSCRIBE', subscription)],
-    [false, (run) => run.ask('mq management', `PUT /api/vhosts/${OWN}`, {})],
-  ]
-  for (const [opens, store] of cases) {
+test(
+  'stored data stays apart after a restart, a reset and a restore, and with --user',
+  { tags: ['more'] },
+  async (t) => {
     const up = project(t)
-    const shared = await up('--user', ROB)
-    await store(shared)
-    await shared.stop()
-    const run = await up()
-    if (opens) {
-      await send(await run.stomp(), '/queue/orders', 'open')
-      assert.equal(await firstOf(await run.stomp(), '/queue/orders'), 'open')
-    } else {
-      const addresses = run.rows.flatMap(([name, address]) => (name.startsWith('jms') ? address : []))
-      assert.deepEqual(addresses, ['closed', 'closed', 'closed'], String(store))
-      await until('it says why', () => /jms stays closed.*stored data.*--user/.test(run.printed.err))
-    }
-    await run.stop()
-  }
-})
+    const first = await up()
+    await fill(await first.channel(), 'orders')
+    for (const text of ['one', 'two']) await send(await first.stomp(), `/queue/${text}`, text)
+    await first.stop()
 
-test("stored data that a restore brings into RabbitMQ's virtual host shuts ActiveMQ's clients out", async (t) => {
-  const shared = await project(t)('--user', ROB)
-  await send(await shared.stomp({ login: 'rob', passcode: 'secret' }), '/queue/orders', 'private')
-  const snapshot = await (await shared.ask('control', 'GET /snapshot')).arrayBuffer()
-  const run = await project(t)()
-  await run.ask('control', 'POST /restore', snapshot)
-  await assert.rejects(run.stomp(), /stored data does not keep/)
-  assert.equal(await GETS_IN.OpenWire(run.at['jms OpenWire'], ''), false)
-  await run.ask('control', 'POST /reset')
-  assert.ok(await GETS_IN.STOMP(run.at['jms STOMP'], ''))
-})
+    const run = await up()
+    const snapshot = await (await run.ask('control', 'GET /snapshot')).arrayBuffer()
+    await run.ask('control', 'POST /reset')
+    assert.ok(await GETS_IN.OpenWire(run.at['jms OpenWire'], ''))
+    await run.ask('control', 'POST /restore', snapshot)
+    const stomp = await run.stomp()
+    assert.equal(await firstOf(stomp, '/queue/one'), 'one')
+    await send(stomp, '/queue/orders', 'open')
+    assert.equal(await firstOf(stomp, '/queue/orders'), 'open')
+    assert.equal((await (await run.channel()).checkQueue('orders')).messageCount, 1)
+    await run.stop()
+
+    const secured = await up('--user', ROB)
+    assert.equal(await firstOf(await secured.stomp({ login: 'rob', passcode: 'secret' }), '/queue/two'), 'two')
+  },
+)
+
+test(
+  "stored data opens ActiveMQ's ports only if it has nothing of ActiveMQ in RabbitMQ's virtual hosts",
+  { tags: ['more'] },
+  async (t) => {
+    const login = { login: 'rob', passcode: 'secret', 'client-id': 'c' }
+    const subscription = { destination: '/topic/a', id: 1, 'activemq.subscriptionName': 's' }
+    /** @type {[boolean, (run: Awaited<ReturnType<ReturnType<typeof project>>>) => Promise<unknown>][]} */
+    const cases = [
+      [true, async (run) => fill(await run.channel(), 'orders')],
+      [false, async (run) => send(await run.stomp(login), '/queue/orders', 'private')],
+      [false, async (run) => send(await run.stomp(login), '/queue/orders', 'private', { AMQ_SCHEDULED_DELAY: 1e9 })],
+      [false, async (run) => (await run.stomp(login)).call('SUBSCRIBE', subscription)],
+      [false, (run) => run.ask('mq management', `PUT /api/vhosts/${OWN}`, {})],
+    ]
+    for (const [opens, store] of cases) {
+      const up = project(t)
+      const shared = await up('--user', ROB)
+      await store(shared)
+      await shared.stop()
+      const run = await up()
+      if (opens) {
+        await send(await run.stomp(), '/queue/orders', 'open')
+        assert.equal(await firstOf(await run.stomp(), '/queue/orders'), 'open')
+      } else {
+        const addresses = run.rows.flatMap(([name, address]) => (name.startsWith('jms') ? address : []))
+        assert.deepEqual(addresses, ['closed', 'closed', 'closed'], String(store))
+        await until('it says why', () => /jms stays closed.*stored data.*--user/.test(run.printed.err))
+      }
+      await run.stop()
+    }
+  },
+)
+
+test(
+  "stored data that a restore brings into RabbitMQ's virtual host shuts ActiveMQ's clients out",
+  { tags: ['more'] },
+  async (t) => {
+    const shared = await project(t)('--user', ROB)
+    await send(await shared.stomp({ login: 'rob', passcode: 'secret' }), '/queue/orders', 'private')
+    const snapshot = await (await shared.ask('control', 'GET /snapshot')).arrayBuffer()
+    const run = await project(t)()
+    await run.ask('control', 'POST /restore', snapshot)
+    await assert.rejects(run.stomp(), /stored data does not keep/)
+    assert.equal(await GETS_IN.OpenWire(run.at['jms OpenWire'], ''), false)
+    await run.ask('control', 'POST /reset')
+    assert.ok(await GETS_IN.STOMP(run.at['jms STOMP'], ''))
+  },
+)
 
 test('an open service stays closed if it would reach a service with a login', (t) => {
   const guarded = { ...jms, environment: { ACTIVEMQ_USERNAME: 'rob', ACTIVEMQ_PASSWORD: 'secret' } }

@@ -38,37 +38,41 @@ async function command(t, folder, options = [], env = {}) {
 /** @param {Parameters<typeof valuesOf>} args */
 const textsOf = async (...args) => (await valuesOf(...args)).map(String)
 
-test('a reopened folder has its brokers, settings, records, offsets and queues, until it is destroyed', async (t) => {
-  const dataDir = join(scratch(t), 'a folder', 'with a path that is too long for the address of a socket'.repeat(2))
-  const first = await open(t, { dataDir })
-  const admin = first.kafka().admin()
-  await sendTo(first.kafka().producer(), 'orders', 'a', 'b')
-  await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
-  const { channel } = await client(t, (await first.listen({ amqpPort: 0 })).amqpUrl)
-  await channel.assertQueue('jobs', { durable: true })
-  channel.sendToQueue('jobs', Buffer.from('kept'), { persistent: true })
-  await channel.waitForConfirms()
-  await first.kill(1)
-  await first.start(1)
-  const added = await first.addBroker()
-  const { clusterId } = await admin.describeCluster()
-  await first.close()
+test(
+  'a reopened folder has its brokers, settings, records, offsets and queues, until it is destroyed',
+  { tags: ['quick'] },
+  async (t) => {
+    const dataDir = join(scratch(t), 'a folder', 'with a path that is too long for the address of a socket'.repeat(2))
+    const first = await open(t, { dataDir })
+    const admin = first.kafka().admin()
+    await sendTo(first.kafka().producer(), 'orders', 'a', 'b')
+    await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
+    const { channel } = await client(t, (await first.listen({ amqpPort: 0 })).amqpUrl)
+    await channel.assertQueue('jobs', { durable: true })
+    channel.sendToQueue('jobs', Buffer.from('kept'), { persistent: true })
+    await channel.waitForConfirms()
+    await first.kill(1)
+    await first.start(1)
+    const added = await first.addBroker()
+    const { clusterId } = await admin.describeCluster()
+    await first.close()
 
-  await assert.rejects(createCluster({ dataDir, brokers: 2 }), { name: 'TabmqOptionError' })
-  const second = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
-  assert.deepEqual([second.settings, second.brokers().length], [first.settings, 4])
-  assert.equal((await second.kafka().admin().describeCluster()).clusterId, clusterId)
-  assert.deepEqual(await textsOf(second, 'orders'), ['a', 'b'])
-  const [{ partitions }] = await second.kafka().admin().fetchOffsets({ groupId: 'shipping' })
-  assert.equal(partitions[0].offset, '1')
-  const again = await client(t, (await second.listen({ amqpPort: 0 })).amqpUrl)
-  assert.equal(String(Object(await again.channel.get('jobs')).content), 'kept')
-  await second.decommission(added)
-  assert.equal(fs.existsSync(join(dataDir, `broker-${added}`)), false)
-  fs.writeFileSync(join(dataDir, 'notes.txt'), 'mine')
-  await second.destroy()
-  assert.deepEqual(fs.readdirSync(dataDir), ['notes.txt'])
-})
+    await assert.rejects(createCluster({ dataDir, brokers: 2 }), { name: 'TabmqOptionError' })
+    const second = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
+    assert.deepEqual([second.settings, second.brokers().length], [first.settings, 4])
+    assert.equal((await second.kafka().admin().describeCluster()).clusterId, clusterId)
+    assert.deepEqual(await textsOf(second, 'orders'), ['a', 'b'])
+    const [{ partitions }] = await second.kafka().admin().fetchOffsets({ groupId: 'shipping' })
+    assert.equal(partitions[0].offset, '1')
+    const again = await client(t, (await second.listen({ amqpPort: 0 })).amqpUrl)
+    assert.equal(String(Object(await again.channel.get('jobs')).content), 'kept')
+    await second.decommission(added)
+    assert.equal(fs.existsSync(join(dataDir, `broker-${added}`)), false)
+    fs.writeFileSync(join(dataDir, 'notes.txt'), 'mine')
+    await second.destroy()
+    assert.deepEqual(fs.readdirSync(dataDir), ['notes.txt'])
+  },
+)
 
 test('kill -9 while producing loses nothing that was acknowledged', { timeout: KILL_ROUNDS * 20_000 }, async (t) => {
   const dataDir = scratch(t)
@@ -257,21 +261,25 @@ test('retention and reset free the disk, and a snapshot comes back', async (t) =
   assert.deepEqual(await textsOf(await open(t, { dataDir, ...ONE }), 'orders'), ['kept'])
 })
 
-test('neither memory nor open files grow with 1,000 partitions and 400 MB in a folder', async (t) => {
-  const dataDir = scratch(t)
-  const openFiles = () => fs.readdirSync('/dev/fd').length
-  const before = openFiles()
-  const cluster = await open(t, { dataDir, brokers: 1, config: { 'num.partitions': 1000 } })
-  const producer = cluster.kafka().producer()
-  const value = new Uint8Array(20_000)
-  const messages = Array.from({ length: 1000 }, (_, partition) => ({ partition, value }))
-  for (let round = 0; round < 20; round++) await producer.send({ topic: 'wide', messages })
-  assert(filesIn(dataDir).length > 1000 && openFiles() < before + 160, `${openFiles()} files are open`)
-  const [{ memoryBytes }] = cluster.brokers()
-  assert(memoryBytes < 160 * MIB, `the broker has ${memoryBytes} bytes`)
-  await cluster.close()
-  assert.equal((await valuesOf(await open(t, { dataDir, ...ONE }), 'wide')).length, 20_000)
-})
+test(
+  'neither memory nor open files grow with 1,000 partitions and 400 MB in a folder',
+  { tags: ['more'] },
+  async (t) => {
+    const dataDir = scratch(t)
+    const openFiles = () => fs.readdirSync('/dev/fd').length
+    const before = openFiles()
+    const cluster = await open(t, { dataDir, brokers: 1, config: { 'num.partitions': 1000 } })
+    const producer = cluster.kafka().producer()
+    const value = new Uint8Array(20_000)
+    const messages = Array.from({ length: 1000 }, (_, partition) => ({ partition, value }))
+    for (let round = 0; round < 20; round++) await producer.send({ topic: 'wide', messages })
+    assert(filesIn(dataDir).length > 1000 && openFiles() < before + 160, `${openFiles()} files are open`)
+    const [{ memoryBytes }] = cluster.brokers()
+    assert(memoryBytes < 160 * MIB, `the broker has ${memoryBytes} bytes`)
+    await cluster.close()
+    assert.equal((await valuesOf(await open(t, { dataDir, ...ONE }), 'wide')).length, 20_000)
+  },
+)
 
 test('deleted data is gone from a path with Korean letters, and the target of a link stays', async (t) => {
   const dataDir = join(scratch(t), '홍길동')

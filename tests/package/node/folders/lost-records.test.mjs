@@ -130,41 +130,45 @@ for (const [what, brokers, change, later, killed = []] of /** @type {const} */ (
   ['has a flipped bit above the high watermarks of three replicas', 3, flip, [], [1, 2, 3]],
   ['is cut off on all three replicas', 3, cut, []],
 ]))
-  test(`a transaction is never served as committed if its abort marker ${what}`, async (t) => {
-    t.mock.method(console, 'warn', () => {})
-    const options = optionsOf(t, brokers)
-    // After a crash, the index would repair the marker from its copy. It gets none of a write after an unflushed one.
-    if (killed.length > 0) Object.assign(options.config, { 'log.flush.interval.messages': 1000 })
-    let cluster = await open(t, options)
-    await transact(cluster, 'commit', 'first')
-    await transact(cluster, 'abort', 'cancelled', 'cancelled too')
-    if (later.length > 0) await transact(cluster, 'commit', ...later)
-    await Promise.all(killed.map((id) => cluster.kill(id)))
-    await cluster.close()
-    damage(options.dataDir, 'cancelled', atAbort(change))
-    const committed = ['first', ...later.map((value) => value.trim()), 'last']
-    const check = async (one) => assert.deepEqual(await consumed([...(await one.listen({ port: 0 }))]), committed)
+  test(
+    `a transaction is never served as committed if its abort marker ${what}`,
+    { tags: brokers === 1 && later.length === 1 ? [] : ['more'] },
+    async (t) => {
+      t.mock.method(console, 'warn', () => {})
+      const options = optionsOf(t, brokers)
+      // After a crash, the index would repair the marker from its copy. It gets none of a write after an unflushed one.
+      if (killed.length > 0) Object.assign(options.config, { 'log.flush.interval.messages': 1000 })
+      let cluster = await open(t, options)
+      await transact(cluster, 'commit', 'first')
+      await transact(cluster, 'abort', 'cancelled', 'cancelled too')
+      if (later.length > 0) await transact(cluster, 'commit', ...later)
+      await Promise.all(killed.map((id) => cluster.kill(id)))
+      await cluster.close()
+      damage(options.dataDir, 'cancelled', atAbort(change))
+      const committed = ['first', ...later.map((value) => value.trim()), 'last']
+      const check = async (one) => assert.deepEqual(await consumed([...(await one.listen({ port: 0 }))]), committed)
 
-    cluster = await open(t, options)
-    await transact(cluster, 'commit', 'last')
-    await check(cluster)
-    await until('the loss is listed', () => cluster.losses().length > 0)
-    const losses = cluster.losses()
-    // These make the log write a checkpoint, so the next start does not scan the hole.
-    for (const value of ['x', 'y', 'z']) await transact(cluster, 'abort', value.padEnd(900_000))
-    await cluster.close()
+      cluster = await open(t, options)
+      await transact(cluster, 'commit', 'last')
+      await check(cluster)
+      await until('the loss is listed', () => cluster.losses().length > 0)
+      const losses = cluster.losses()
+      // These make the log write a checkpoint, so the next start does not scan the hole.
+      for (const value of ['x', 'y', 'z']) await transact(cluster, 'abort', value.padEnd(900_000))
+      await cluster.close()
 
-    cluster = await open(t, options)
-    assert.deepEqual(await cluster.acceptLoss(), losses)
-    await cluster.close()
+      cluster = await open(t, options)
+      assert.deepEqual(await cluster.acceptLoss(), losses)
+      await cluster.close()
 
-    cluster = await open(t, options)
-    await check(cluster)
-    const restored = await open(t, { brokers: 1, config: options.config })
-    await restored.restore(await cluster.snapshot())
-    await check(restored)
-    assert.deepEqual(cluster.losses(), [])
-  })
+      cluster = await open(t, options)
+      await check(cluster)
+      const restored = await open(t, { brokers: 1, config: options.config })
+      await restored.restore(await cluster.snapshot())
+      await check(restored)
+      assert.deepEqual(cluster.losses(), [])
+    },
+  )
 
 for (const { ids, hasCopy } of [
   { ids: [1], hasCopy: true },

@@ -10,7 +10,7 @@ import { client } from '../../../support/queue-ports.mjs'
 const cleanShutdowns = (dataDir) =>
   fs.readFileSync(join(dataDir, 'broker-1', 'index'), 'latin1').split('clean-shutdown').length - 1
 
-test('records, offsets and queues survive while any one broker keeps its folder', async (t) => {
+test('records, offsets and queues survive while any one broker keeps its folder', { tags: ['quick'] }, async (t) => {
   const dataDir = scratch(t)
   const warn = t.mock.method(console, 'warn', () => {})
   const channelOf = async (cluster) => (await client(t, (await cluster.listen({ amqpPort: 0 })).amqpUrl)).channel

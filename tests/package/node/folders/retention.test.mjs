@@ -128,18 +128,22 @@ test("each name of the retention replaces the default, and Kafka's week holds in
   assert.equal(await retentionOf(memory), WEEK)
 })
 
-test('a file that describes no Kafka broker, or comes to a folder later, brings no retention', async (t) => {
-  const dataDir = scratch(t)
-  const project = scratch(t)
-  fs.writeFileSync(join(project, 'compose.yaml'), 'services:\n  rabbit:\n    image: rabbitmq:4\n')
-  fs.writeFileSync(join(project, 'server.properties'), 'num.partitions=2\n')
-  fs.writeFileSync(join(project, 'brief.properties'), 'log.retention.minutes=2\n')
-  const start = (/** @type {string} */ name) => retentionWith(t, dataDir, join(project, name))
-  assert.equal(await start('compose.yaml'), '-1')
-  assert.equal(await start('server.properties'), '-1')
-  assert.equal(await start('server.properties'), '-1')
-  assert.equal(await start('brief.properties'), '120000')
-})
+test(
+  'a file that describes no Kafka broker, or comes to a folder later, brings no retention',
+  { tags: ['more'] },
+  async (t) => {
+    const dataDir = scratch(t)
+    const project = scratch(t)
+    fs.writeFileSync(join(project, 'compose.yaml'), 'services:\n  rabbit:\n    image: rabbitmq:4\n')
+    fs.writeFileSync(join(project, 'server.properties'), 'num.partitions=2\n')
+    fs.writeFileSync(join(project, 'brief.properties'), 'log.retention.minutes=2\n')
+    const start = (/** @type {string} */ name) => retentionWith(t, dataDir, join(project, name))
+    assert.equal(await start('compose.yaml'), '-1')
+    assert.equal(await start('server.properties'), '-1')
+    assert.equal(await start('server.properties'), '-1')
+    assert.equal(await start('brief.properties'), '120000')
+  },
+)
 
 test('copies between a stored cluster and one with the defaults of Kafka', async (t) => {
   const [folder, memory] = await Promise.all([stored(t, EAGER), side(t, { config: EAGER })])

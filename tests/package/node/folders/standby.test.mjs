@@ -43,7 +43,7 @@ async function queuesOn(t, options) {
   return queues
 }
 
-test('standbys take over from killed servers, and nothing confirmed is lost', async (t) => {
+test('standbys take over from killed servers, and nothing confirmed is lost', { tags: ['ci'] }, async (t) => {
   const { options } = await journalOf(t)
   await killRepeatedly(t, { options: [...options, '--journal-session-timeout', '1000'], kills: 2, seed: 1 })
 })

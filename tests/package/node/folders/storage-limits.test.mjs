@@ -34,30 +34,34 @@ for (const [brokers, place] of /** @type {const} */ ([
   [1, 'memory'],
   [3, 'a folder'],
 ]))
-  test(`a value of 100 MiB is stored on ${brokers} replica(s) in ${place}, by message.max.bytes alone`, async (t) => {
-    const config = { 'message.max.bytes': 200 * MIB, 'default.replication.factor': brokers }
-    const dataDir = place === 'memory' ? undefined : scratch(t)
-    const options = { brokers, config, dataDir, profile: /** @type {const} */ ('kafka') }
-    let cluster = await open(t, options)
-    const value = Buffer.alloc(100 * MIB, 'a large file')
-    await cluster
-      .kafka()
-      .producer()
-      .send({ topic: 'files', messages: [{ value }] })
-    if (!dataDir) assert.equal((await (await open(t, options)).restore(await cluster.snapshot())).records, 1)
-    // A slow machine can make kafkajs retry, which must not store the value again.
-    const timeout = 300_000
-    const producer = kafkajs([...(await cluster.listen())], { requestTimeout: timeout }).producer({
-      idempotent: true,
-    })
-    await producer.connect()
-    await producer.send({ topic: 'files', timeout, messages: [{ value }] }).finally(() => producer.disconnect())
-    if (dataDir) {
-      await cluster.close()
-      cluster = await open(t, options)
-    }
-    assert.deepEqual(
-      (await valuesOf(cluster, 'files')).map((found) => found.equals(value)),
-      [true, true],
-    )
-  })
+  test(
+    `a value of 100 MiB is stored on ${brokers} replica(s) in ${place}, by message.max.bytes alone`,
+    { tags: ['more'] },
+    async (t) => {
+      const config = { 'message.max.bytes': 200 * MIB, 'default.replication.factor': brokers }
+      const dataDir = place === 'memory' ? undefined : scratch(t)
+      const options = { brokers, config, dataDir, profile: /** @type {const} */ ('kafka') }
+      let cluster = await open(t, options)
+      const value = Buffer.alloc(100 * MIB, 'a large file')
+      await cluster
+        .kafka()
+        .producer()
+        .send({ topic: 'files', messages: [{ value }] })
+      if (!dataDir) assert.equal((await (await open(t, options)).restore(await cluster.snapshot())).records, 1)
+      // A slow machine can make kafkajs retry, which must not store the value again.
+      const timeout = 300_000
+      const producer = kafkajs([...(await cluster.listen())], { requestTimeout: timeout }).producer({
+        idempotent: true,
+      })
+      await producer.connect()
+      await producer.send({ topic: 'files', timeout, messages: [{ value }] }).finally(() => producer.disconnect())
+      if (dataDir) {
+        await cluster.close()
+        cluster = await open(t, options)
+      }
+      assert.deepEqual(
+        (await valuesOf(cluster, 'files')).map((found) => found.equals(value)),
+        [true, true],
+      )
+    },
+  )

@@ -113,7 +113,7 @@ test('a consumer that never reads holds a bounded part of the queue, and the oth
   await until('no message is lost', () => got.size === count)
 })
 
-test('1,000 connections each publish and get a message', async (t) => {
+test('1,000 connections each publish and get a message', { tags: ['more'] }, async (t) => {
   const { amqpUrl, managementUrl } = await listening(t)
   const clients = await Promise.all(Array.from({ length: 1000 }, () => client(t, amqpUrl)))
   assert.equal((await api(managementUrl, 'overview')).body.object_totals.connections, 1000)

@@ -90,7 +90,7 @@ test('kafkajs produces, consumes in a group and commits transactions, while the 
   assert.ok(seen.includes('committed') && !seen.includes('aborted'))
 })
 
-test('kafka-python works as with any other broker', async (t) => {
+test('kafka-python works as with any other broker', { tags: ['tools'] }, async (t) => {
   const cluster = await open(t)
   const brokers = await cluster.listen()
   const run = promisify(execFile)

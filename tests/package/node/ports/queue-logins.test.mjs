@@ -39,45 +39,49 @@ async function listening(t, options) {
  */
 const as = (url, login) => url.replace('//', `//${login}@`)
 
-test('AMQP and the management API take the users and those of the definitions, but not guest', async (t) => {
-  const { cluster, urls } = await listening(t)
-  const whoami = (/** @type {string} */ login) =>
-    fetch(`${urls.managementUrl}/api/whoami`, { headers: { authorization: `Basic ${btoa(login)}` } })
-  const { channel } = await client(t, as(urls.amqpUrl, 'app:app-secret'))
-  channel.sendToQueue('orders', Buffer.from('hello'))
-  await channel.waitForConfirms()
-  const reader = await client(t, as(urls.amqpUrl, 'reader:reader-secret'))
-  assert.equal(String(await take(reader.channel)), 'hello')
-  await assert.rejects(reader.channel.assertQueue('mine'), /ACCESS_REFUSED/)
-  assert.deepEqual((await (await whoami('reader:reader-secret')).json()).tags, ['management'])
+test(
+  'AMQP and the management API take the users and those of the definitions, but not guest',
+  { tags: ['quick'] },
+  async (t) => {
+    const { cluster, urls } = await listening(t)
+    const whoami = (/** @type {string} */ login) =>
+      fetch(`${urls.managementUrl}/api/whoami`, { headers: { authorization: `Basic ${btoa(login)}` } })
+    const { channel } = await client(t, as(urls.amqpUrl, 'app:app-secret'))
+    channel.sendToQueue('orders', Buffer.from('hello'))
+    await channel.waitForConfirms()
+    const reader = await client(t, as(urls.amqpUrl, 'reader:reader-secret'))
+    assert.equal(String(await take(reader.channel)), 'hello')
+    await assert.rejects(reader.channel.assertQueue('mine'), /ACCESS_REFUSED/)
+    assert.deepEqual((await (await whoami('reader:reader-secret')).json()).tags, ['management'])
 
-  await assert.rejects(client(t, urls.amqpUrl), /refuses the default login guest. Connect to amqp:..USER:PASSWORD@/)
-  await assert.rejects(client(t, as(urls.amqpUrl, 'app:wrong')), /The user or the password is wrong/)
+    await assert.rejects(client(t, urls.amqpUrl), /refuses the default login guest. Connect to amqp:..USER:PASSWORD@/)
+    await assert.rejects(client(t, as(urls.amqpUrl, 'app:wrong')), /The user or the password is wrong/)
 
-  async function check() {
-    for (const login of ['guest:guest', 'app:wrong', 'nobody:app-secret']) {
-      await assert.rejects(client(t, as(urls.amqpUrl, login)), /403 \(ACCESS-REFUSED\)/)
-      assert.equal((await whoami(login)).status, 401)
+    async function check() {
+      for (const login of ['guest:guest', 'app:wrong', 'nobody:app-secret']) {
+        await assert.rejects(client(t, as(urls.amqpUrl, login)), /403 \(ACCESS-REFUSED\)/)
+        assert.equal((await whoami(login)).status, 401)
+      }
+      await client(t, as(urls.amqpUrl, 'app:app-secret'))
+      const { name, tags } = await (await whoami('app:app-secret')).json()
+      assert.deepEqual([name, tags], ['app', ['administrator']])
     }
-    await client(t, as(urls.amqpUrl, 'app:app-secret'))
-    const { name, tags } = await (await whoami('app:app-secret')).json()
-    assert.deepEqual([name, tags], ['app', ['administrator']])
-  }
-  await check()
-  await cluster.reset()
-  await check()
-  const queues = await openQueues(cluster)
-  await queues.kill()
-  await queues.start()
-  await check()
-  // In the process nothing has changed.
-  assert.equal((await queues.api('GET', '/api/whoami', undefined, { user: 'guest', password: 'guest' })).status, 200)
-  const port = queues.connect(undefined, 'stomp')
-  port.postMessage(new Uint8Array(frameOf('CONNECT')).buffer)
-  const [{ data }] = await new Promise((resolve) => (port.onmessage = (...event) => resolve(event)))
-  assert.match(Buffer.from(data).toString(), /^CONNECTED/)
-  port.close()
-})
+    await check()
+    await cluster.reset()
+    await check()
+    const queues = await openQueues(cluster)
+    await queues.kill()
+    await queues.start()
+    await check()
+    // In the process nothing has changed.
+    assert.equal((await queues.api('GET', '/api/whoami', undefined, { user: 'guest', password: 'guest' })).status, 200)
+    const port = queues.connect(undefined, 'stomp')
+    port.postMessage(new Uint8Array(frameOf('CONNECT')).buffer)
+    const [{ data }] = await new Promise((resolve) => (port.onmessage = (...event) => resolve(event)))
+    assert.match(Buffer.from(data).toString(), /^CONNECTED/)
+    port.close()
+  },
+)
 
 test('STOMP takes only the users, and serves nothing that follows a refused login', async (t) => {
   const { urls } = await listening(t)

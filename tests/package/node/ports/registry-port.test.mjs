@@ -34,20 +34,24 @@ async function listening(t, options = {}) {
   return { cluster, url: (await cluster.listen({ registryPort: 0 })).registryUrl }
 }
 
-test("the port serves while the test's thread is blocked, after a broker's restart and after a reset", async (t) => {
-  const { cluster, url } = await listening(t)
-  const post = `fetch('${url}/subjects/s/versions', { method: 'POST', body: JSON.stringify({ schema: '"int"' }) })`
-  execFileSync(process.execPath, ['-e', post], { timeout: 40_000 })
-  assert.equal(await schemaOf(url, 1), '"int"')
-  await cluster.stop(1)
-  await cluster.start(1)
-  assert.equal(await register(url, 'long'), 2)
-  await cluster.reset()
-  assert.equal(await schemaOf(url, 1), undefined)
-  assert.equal(await register(url, 'long'), 1)
-  await cluster.close()
-  await assert.rejects(ask(url, { agent: false }), { code: 'ECONNREFUSED' })
-})
+test(
+  "the port serves while the test's thread is blocked, after a broker's restart and after a reset",
+  { tags: ['quick'] },
+  async (t) => {
+    const { cluster, url } = await listening(t)
+    const post = `fetch('${url}/subjects/s/versions', { method: 'POST', body: JSON.stringify({ schema: '"int"' }) })`
+    execFileSync(process.execPath, ['-e', post], { timeout: 40_000 })
+    assert.equal(await schemaOf(url, 1), '"int"')
+    await cluster.stop(1)
+    await cluster.start(1)
+    assert.equal(await register(url, 'long'), 2)
+    await cluster.reset()
+    assert.equal(await schemaOf(url, 1), undefined)
+    assert.equal(await register(url, 'long'), 1)
+    await cluster.close()
+    await assert.rejects(ask(url, { agent: false }), { code: 'ECONNREFUSED' })
+  },
+)
 
 test('the port checks logins, host names, pages and sizes, with TLS', async (t) => {
   const { cert, key } = await certificate(t)

@@ -37,7 +37,7 @@ async function act(page, client, action) {
   await page.click(`[data-client-do=${action}]`)
 }
 
-test('scattered offsets keep their count in bounded memory', () => {
+test('scattered offsets keep their count in bounded memory', { tags: ['ci'] }, () => {
   const spans = new Spans()
   for (let from = 0; from < 10_000; from += 10) spans.add(from, from + 5)
   assert.deepEqual([spans.count, spans.list.length], [5000, 64])

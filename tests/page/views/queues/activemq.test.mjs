@@ -28,26 +28,30 @@ shareRenderer('kafka', 'queues')
 
 const URGENT = 'subscription://manager/urgent-news'
 
-test('a first visit has one field and one consumer, which a user can make answer requests', async (t) => {
-  const page = await open(t, { view: 'activemq' })
-  await running(page, 1)
-  assert.equal(await page.locator('.play-form :is(input, select):visible').count(), 1)
-  assert.equal(await page.locator('main .primary').count(), 1)
-  await picture(page, 'activemq-first.png')
-  assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'it fits the window')
-  assert.doesNotMatch(await page.textContent('main'), /subscription:\/\/|coffee-orders|__queues/)
-  await choose(page, 'worker-1', 'settings')
-  await submit(page, { ack: 'auto', workMs: '0', reply: 're: {body}' })
-  await send(page, { awaitsReply: true }, 'a', 'b')
-  await says(page, '.queue-calls', /^#1 a → re: a #2 b → re: b$/)
+test(
+  'a first visit has one field and one consumer, which a user can make answer requests',
+  { tags: ['quick'] },
+  async (t) => {
+    const page = await open(t, { view: 'activemq' })
+    await running(page, 1)
+    assert.equal(await page.locator('.play-form :is(input, select):visible').count(), 1)
+    assert.equal(await page.locator('main .primary').count(), 1)
+    await picture(page, 'activemq-first.png')
+    assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'it fits the window')
+    assert.doesNotMatch(await page.textContent('main'), /subscription:\/\/|coffee-orders|__queues/)
+    await choose(page, 'worker-1', 'settings')
+    await submit(page, { ack: 'auto', workMs: '0', reply: 're: {body}' })
+    await send(page, { awaitsReply: true }, 'a', 'b')
+    await says(page, '.queue-calls', /^#1 a → re: a #2 b → re: b$/)
 
-  await add(page, 'destination', { name: 'unread', kind: 'topic' })
-  await page.reload()
-  await page.waitForSelector('[data-node="exchange:unread"]')
-  await running(page, 1)
-  await add(page, 'producer', { output: 'hello', outputKind: 'queue', text: 'n{n}', rate: '10' })
-  await page.waitForSelector(`${card('worker-1')} li.done + li.done`)
-})
+    await add(page, 'destination', { name: 'unread', kind: 'topic' })
+    await page.reload()
+    await page.waitForSelector('[data-node="exchange:unread"]')
+    await running(page, 1)
+    await add(page, 'producer', { output: 'hello', outputKind: 'queue', text: 'n{n}', rate: '10' })
+    await page.waitForSelector(`${card('worker-1')} li.done + li.done`)
+  },
+)
 
 test('selectors decide, a group moves to another consumer, and a durable subscription keeps its messages', async (t) => {
   const page = await openCafe(t, 'activemq')

@@ -60,84 +60,88 @@ async function startKitchen(t) {
   return { ...app, shop, cook, send, take, startCook }
 }
 
-test("a queue's page follows a message from its sender to its dead letter, and acts on it", async (t) => {
-  const { page, cook, send, take, startCook } = await startKitchen(t)
-  await page.click('a:text-is("kitchen")')
-  await says(page, '[data-list=queue]', /The queue is empty/)
-  const next = await startCook()
-  for (const body of ['tea', MARKUP, '{"city": "\\uc11c\\uc6b8", "\\uace0\\uac1d": 7}']) await send(body)
-  await send(BINARY, { headers: TYPED })
-  cook.ack(await next())
-  const cake = await next()
-  await becomes(
-    () => rows(page, 'queue'),
-    [
-      `Unacked · cook | food.x | ${MARKUP}`,
-      'Ready | food.x | {"city": "서울", "고객": 7}',
-      'Ready | food.x | +6 0x 00 01 fe ff',
-    ],
-  )
-  await says(page, '[data-list=recent] .virtual-row', /shop\s*orders · food\.x\s*acked\s*tea/)
-  await says(page, '[data-figure=publish]', /^Published 4 [\d.]+\/s$/)
-  await says(page, '[data-panel=consumers] tbody', /^cook\s*1$/)
-  await picture(page, 'queue.png')
-  assert.deepEqual(await violations(page), [])
+test(
+  "a queue's page follows a message from its sender to its dead letter, and acts on it",
+  { tags: ['quick'] },
+  async (t) => {
+    const { page, cook, send, take, startCook } = await startKitchen(t)
+    await page.click('a:text-is("kitchen")')
+    await says(page, '[data-list=queue]', /The queue is empty/)
+    const next = await startCook()
+    for (const body of ['tea', MARKUP, '{"city": "\\uc11c\\uc6b8", "\\uace0\\uac1d": 7}']) await send(body)
+    await send(BINARY, { headers: TYPED })
+    cook.ack(await next())
+    const cake = await next()
+    await becomes(
+      () => rows(page, 'queue'),
+      [
+        `Unacked · cook | food.x | ${MARKUP}`,
+        'Ready | food.x | {"city": "서울", "고객": 7}',
+        'Ready | food.x | +6 0x 00 01 fe ff',
+      ],
+    )
+    await says(page, '[data-list=recent] .virtual-row', /shop\s*orders · food\.x\s*acked\s*tea/)
+    await says(page, '[data-figure=publish]', /^Published 4 [\d.]+\/s$/)
+    await says(page, '[data-panel=consumers] tbody', /^cook\s*1$/)
+    await picture(page, 'queue.png')
+    assert.deepEqual(await violations(page), [])
 
-  await pick(page, 'queue', '00 01 fe ff')
-  await says(
-    page,
-    '[data-part=headers]',
-    /id 9007199254740993 long small -3 short price 12\.50 decimal raw 00 01 fe ff bytes/,
-  )
-  await search(page, 'text', '서울')
-  await says(page, '[data-list=queue] h2', /1 found among 3/)
-  await search(page, 'filter', 'value.고객 = 7 or header.id = 9007199254740993')
-  await says(page, '[data-list=queue] h2', /2 found among 3/)
-  await search(page, 'filter', 'header.id = 9007199254740992')
-  await says(page, '[data-list=queue]', /No message matches/)
-  await page.click('[data-do=browse]')
+    await pick(page, 'queue', '00 01 fe ff')
+    await says(
+      page,
+      '[data-part=headers]',
+      /id 9007199254740993 long small -3 short price 12\.50 decimal raw 00 01 fe ff bytes/,
+    )
+    await search(page, 'text', '서울')
+    await says(page, '[data-list=queue] h2', /1 found among 3/)
+    await search(page, 'filter', 'value.고객 = 7 or header.id = 9007199254740993')
+    await says(page, '[data-list=queue] h2', /2 found among 3/)
+    await search(page, 'filter', 'header.id = 9007199254740992')
+    await says(page, '[data-list=queue]', /No message matches/)
+    await page.click('[data-do=browse]')
 
-  await pick(page, 'queue', MARKUP)
-  await says(page, '[data-lead]', /has not acked it/)
-  assert.equal(await page.locator('[data-do=delete-message], main img').count(), 0)
-  cook.reject(cake, true)
-  cook.reject(await next(), false)
-  const history = [
-    'shop published it to the exchange orders with the routing key “food.x”.',
-    'orders routed it to the queue kitchen.',
-    'It was delivered from kitchen to cook.',
-    'cook rejected it and asked for it to be requeued.',
-    'It was ready again in kitchen.',
-    'It was redelivered from kitchen to cook.',
-    'cook rejected it.',
-    'It was dead-lettered from kitchen, because it was rejected.',
-    'failed routed it to the queue rejected.',
-  ]
-  await tells(page, history)
-  await says(page, '[data-lead]', /It has left the queue/)
-  assert.doesNotMatch(await page.textContent('[data-history]'), /incomplete/)
-  await picture(page, 'message.png')
-  assert.deepEqual(await violations(page), [])
+    await pick(page, 'queue', MARKUP)
+    await says(page, '[data-lead]', /has not acked it/)
+    assert.equal(await page.locator('[data-do=delete-message], main img').count(), 0)
+    cook.reject(cake, true)
+    cook.reject(await next(), false)
+    const history = [
+      'shop published it to the exchange orders with the routing key “food.x”.',
+      'orders routed it to the queue kitchen.',
+      'It was delivered from kitchen to cook.',
+      'cook rejected it and asked for it to be requeued.',
+      'It was ready again in kitchen.',
+      'It was redelivered from kitchen to cook.',
+      'cook rejected it.',
+      'It was dead-lettered from kitchen, because it was rejected.',
+      'failed routed it to the queue rejected.',
+    ]
+    await tells(page, history)
+    await says(page, '[data-lead]', /It has left the queue/)
+    assert.doesNotMatch(await page.textContent('[data-history]'), /incomplete/)
+    await picture(page, 'message.png')
+    assert.deepEqual(await violations(page), [])
 
-  await visit(page, '#/queues/rejected')
-  await says(page, '[data-list=queue] .virtual-row', /dead letter/)
-  await pick(page, 'queue', MARKUP)
-  await tells(page, history)
-  await says(page, '[data-part=headers]', /x-death queue kitchen reason rejected.*x-first-death-reason/)
-  await page.click('[data-do=resend]')
-  await submit(page, { value: 'fixed' })
-  for (const _ of ['the JSON', 'the bytes']) cook.ack(await next())
-  const { content, fields, properties } = await next()
-  assert.deepEqual(
-    [String(content), fields.exchange, fields.routingKey, properties.headers],
-    ['fixed', 'orders', 'food.x', {}],
-    'a dead letter is resent as it was published',
-  )
-  await page.click('[data-do=move-message]')
-  await submit(page, { queue: 'copy' })
-  await tells(page, [...history, 'It was moved out of its queue.', 'It went to the queue copy.'])
-  assert.equal(String((await take('copy')).content), MARKUP)
-})
+    await visit(page, '#/queues/rejected')
+    await says(page, '[data-list=queue] .virtual-row', /dead letter/)
+    await pick(page, 'queue', MARKUP)
+    await tells(page, history)
+    await says(page, '[data-part=headers]', /x-death queue kitchen reason rejected.*x-first-death-reason/)
+    await page.click('[data-do=resend]')
+    await submit(page, { value: 'fixed' })
+    for (const _ of ['the JSON', 'the bytes']) cook.ack(await next())
+    const { content, fields, properties } = await next()
+    assert.deepEqual(
+      [String(content), fields.exchange, fields.routingKey, properties.headers],
+      ['fixed', 'orders', 'food.x', {}],
+      'a dead letter is resent as it was published',
+    )
+    await page.click('[data-do=move-message]')
+    await submit(page, { queue: 'copy' })
+    await tells(page, [...history, 'It was moved out of its queue.', 'It went to the queue copy.'])
+    assert.equal(String((await take('copy')).content), MARKUP)
+  },
+)
 
 test('resent, saved and loaded messages keep every byte and type, and a cut body is never sent', async (t) => {
   const { page, shop, send, take } = await startKitchen(t)

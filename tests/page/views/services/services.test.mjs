@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { since } from '../../../support/releases.mjs'
+import { ageOf, since } from '../../../support/releases.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
@@ -225,83 +225,91 @@ async function install(page, commit, values) {
 }
 
 for (const commit of since('7b325069'))
-  test(`a handler that ${commit} has saved goes on with its state, and needs no new consent`, async (t) => {
-    const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
-    // The page drops the services of a virtual host that is gone.
-    await api(page, 'PUT', 'vhosts/play', {})
-    const values = await savedBy(commit, 'local-storage.handlers')
-    await install(page, commit, values)
-    await page.goto(page.url().replace(/#.*/, '&again#/rabbitmq/play'))
-    await ready(page)
-    const system = services(page, 'rabbitmq')
-    const saved = JSON.parse(values['tabmq.clients/playground/rabbitmq']).services.map(({ service }) => service)
-    // A source that has sent its count comes back stopped.
-    const [tally, till] = saved
-    assert.deepEqual(await system.list(), [tally, { ...till, running: false }])
-    await becomes(async () => (await system.status('tally')).state, 'running')
-    await system.start('till')
-    const rows = ['cake', 'tea'].map((key) => ({ key, json: '["orders","orders"]' }))
-    await becomes(async () => (await system.stateOf('tally')).rows, rows)
+  test(
+    `a handler that ${commit} has saved goes on with its state, and needs no new consent`,
+    { tags: ageOf(commit) < 2 ? ['ci'] : [] },
+    async (t) => {
+      const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
+      // The page drops the services of a virtual host that is gone.
+      await api(page, 'PUT', 'vhosts/play', {})
+      const values = await savedBy(commit, 'local-storage.handlers')
+      await install(page, commit, values)
+      await page.goto(page.url().replace(/#.*/, '&again#/rabbitmq/play'))
+      await ready(page)
+      const system = services(page, 'rabbitmq')
+      const saved = JSON.parse(values['tabmq.clients/playground/rabbitmq']).services.map(({ service }) => service)
+      // A source that has sent its count comes back stopped.
+      const [tally, till] = saved
+      assert.deepEqual(await system.list(), [tally, { ...till, running: false }])
+      await becomes(async () => (await system.status('tally')).state, 'running')
+      await system.start('till')
+      const rows = ['cake', 'tea'].map((key) => ({ key, json: '["orders","orders"]' }))
+      await becomes(async () => (await system.stateOf('tally')).rows, rows)
 
-    // The state has moved, and the version makes the release leave the list alone.
-    const migrated = JSON.parse(await page.evaluate(() => localStorage['tabmq.clients/playground/rabbitmq']))
-    assert.deepEqual([migrated.version, migrated.services[0].state], [6, undefined])
-    // A tab of the release that is still open can't claim the database, whose rows it would delete.
-    const opened = await page.evaluate(async () => {
-      const request = indexedDB.open('tabmq/playground/services', 1)
-      await new Promise((resolve) => Object.assign(request, { onsuccess: resolve, onerror: resolve }))
-      return request.error?.name
-    })
-    assert.equal(opened, 'VersionError')
+      // The state has moved, and the version makes the release leave the list alone.
+      const migrated = JSON.parse(await page.evaluate(() => localStorage['tabmq.clients/playground/rabbitmq']))
+      assert.deepEqual([migrated.version, migrated.services[0].state], [6, undefined])
+      // A tab of the release that is still open can't claim the database, whose rows it would delete.
+      const opened = await page.evaluate(async () => {
+        const request = indexedDB.open('tabmq/playground/services', 1)
+        await new Promise((resolve) => Object.assign(request, { onsuccess: resolve, onerror: resolve }))
+        return request.error?.name
+      })
+      assert.equal(opened, 'VersionError')
 
-    // A crash of the browser can bring back any list that the release had saved.
-    await becomes(async () => (await storedRows(page)).filter(({ value }) => value === rows[0].json).length, 2)
-    const [[key, text]] = Object.entries(values)
-    await page.evaluate(([key, text]) => localStorage.setItem(key, text), [key, text.replace('"cake"', '"older"')])
-    await page.reload()
-    await ready(page)
-    assert.deepEqual((await system.stateOf('tally')).rows, rows)
-    assert.equal(await page.locator('.toast.bad').count(), 0)
-  })
+      // A crash of the browser can bring back any list that the release had saved.
+      await becomes(async () => (await storedRows(page)).filter(({ value }) => value === rows[0].json).length, 2)
+      const [[key, text]] = Object.entries(values)
+      await page.evaluate(([key, text]) => localStorage.setItem(key, text), [key, text.replace('"cake"', '"older"')])
+      await page.reload()
+      await ready(page)
+      assert.deepEqual((await system.stateOf('tally')).rows, rows)
+      assert.equal(await page.locator('.toast.bad').count(), 0)
+    },
+  )
 
 for (const commit of since('1dd14190'))
-  test(`the unstored result and the waiting message that ${commit} has saved come back`, async (t) => {
-    const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
-    const values = await savedBy(commit, 'local-storage.unfinished')
-    const rows = since('778bca7c').includes(commit) ? await savedBy(commit, 'services-database') : []
-    const unstored = rows.find(({ key }) => key.includes('outbox'))
-    const origin =
-      unstored?.key.at(-1) ?? JSON.parse(values['tabmq.clients/playground/kafka']).services[0].outbox[0].origin
-    const { id, route } = since('9ff9baa2').includes(commit)
-      ? { id: unstored.value[0].tried.sendId.split('-')[0], route: 'source' }
-      : JSON.parse(values['tabmq.clients/playground/kafka.waiting']).parts[0]
+  test(
+    `the unstored result and the waiting message that ${commit} has saved come back`,
+    { tags: ageOf(commit) === 0 ? ['ci'] : [] },
+    async (t) => {
+      const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
+      const values = await savedBy(commit, 'local-storage.unfinished')
+      const rows = since('778bca7c').includes(commit) ? await savedBy(commit, 'services-database') : []
+      const unstored = rows.find(({ key }) => key.includes('outbox'))
+      const origin =
+        unstored?.key.at(-1) ?? JSON.parse(values['tabmq.clients/playground/kafka']).services[0].outbox[0].origin
+      const { id, route } = since('9ff9baa2').includes(commit)
+        ? { id: unstored.value[0].tried.sendId.split('-')[0], route: 'source' }
+        : JSON.parse(values['tabmq.clients/playground/kafka.waiting']).parts[0]
 
-    // The brokers get the message that the release's brokers had.
-    const [topic, partition, , timestamp] = origin.split(' ')
-    const headers = { tabmq_id: id, tabmq_route: route }
-    const messages = [{ partition: Number(partition), timestamp, headers, value: 'order' }]
-    await page.evaluate(
-      async ({ topic, messages }) => {
-        const configEntries = [{ name: 'retention.ms', value: '-1' }]
-        await globalThis.tabmq.admin.createTopics({ topics: [{ topic, numPartitions: 3, configEntries }] })
-        await globalThis.tabmq.kafka.producer().send({ topic, messages })
-      },
-      { topic, messages },
-    )
-    await install(page, commit, values)
-    await page.goto(page.url().replace(/#.*/, '&again#/play'))
-    await ready(page)
+      // The brokers get the message that the release's brokers had.
+      const [topic, partition, , timestamp] = origin.split(' ')
+      const headers = { tabmq_id: id, tabmq_route: route }
+      const messages = [{ partition: Number(partition), timestamp, headers, value: 'order' }]
+      await page.evaluate(
+        async ({ topic, messages }) => {
+          const configEntries = [{ name: 'retention.ms', value: '-1' }]
+          await globalThis.tabmq.admin.createTopics({ topics: [{ topic, numPartitions: 3, configEntries }] })
+          await globalThis.tabmq.kafka.producer().send({ topic, messages })
+        },
+        { topic, messages },
+      )
+      await install(page, commit, values)
+      await page.goto(page.url().replace(/#.*/, '&again#/play'))
+      await ready(page)
 
-    const system = services(page)
-    await system.put({ name: 'reader', inputs: [{ name: 'out' }], handler: 'state[message.text] = 1' })
-    await system.allow('reader')
-    await becomes(() => stateOf(system, 'reader'), { 'order done': 1 })
-    await becomes(async () => (await system.counts()).waiting, 1)
-    assert.equal(await page.locator('.toast.bad').count(), 0)
-  })
+      const system = services(page)
+      await system.put({ name: 'reader', inputs: [{ name: 'out' }], handler: 'state[message.text] = 1' })
+      await system.allow('reader')
+      await becomes(() => stateOf(system, 'reader'), { 'order done': 1 })
+      await becomes(async () => (await system.counts()).waiting, 1)
+      assert.equal(await page.locator('.toast.bad').count(), 0)
+    },
+  )
 
 for (const commit of since('9ff9baa2')) {
-  test(`a source that ${commit} has saved goes on with its first unconfirmed number`, async (t) => {
+  test(`a source that ${commit} has saved goes on with its first unconfirmed number`, { tags: ['ci'] }, async (t) => {
     const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
     const numbers = (await savedBy(commit, 'services-database')).find(({ key }) => key.includes('numbers'))
     await install(page, commit, await savedBy(commit, 'local-storage.unfinished'))
@@ -315,15 +323,19 @@ for (const commit of since('9ff9baa2')) {
     await becomes(() => stateOf(system, 'reader'), { least: numbers.value[0].unconfirmed.first })
   })
 
-  test(`the services that ${commit} has saved for an app's cluster come back with their state`, async (t) => {
-    const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/pages/blank.html`)
-    await page.evaluate(
-      (values) => void Object.assign(sessionStorage, values),
-      await savedBy(commit, 'session-storage'),
-    )
-    await openAppsCluster(page)
+  test(
+    `the services that ${commit} has saved for an app's cluster come back with their state`,
+    { tags: ['ci'] },
+    async (t) => {
+      const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/pages/blank.html`)
+      await page.evaluate(
+        (values) => void Object.assign(sessionStorage, values),
+        await savedBy(commit, 'session-storage'),
+      )
+      await openAppsCluster(page)
 
-    await becomes(() => stateOf(services(page), 'once'), { order: 1 })
-    assert.equal(await page.locator('.toast.bad').count(), 0)
-  })
+      await becomes(() => stateOf(services(page), 'once'), { order: 1 })
+      assert.equal(await page.locator('.toast.bad').count(), 0)
+    },
+  )
 }

@@ -207,6 +207,10 @@ const cutsOf = (size, first, count) => async (/** @type {TestContext} */ t) => {
 }
 
 test('one broker has all that it acknowledged before a power cut', cutsOf({ brokers: 1, partitions: 12 }, 1, 7))
-test('further seeds: one broker', cutsOf({ brokers: 1, partitions: 12 }, FIRST, COUNT))
-test('further seeds: three brokers', cutsOf({ brokers: 3, partitions: 12 }, FIRST, COUNT))
-test('further seeds: more partitions than open files', cutsOf({ brokers: 1, partitions: 150 }, FIRST, COUNT))
+test('further seeds: one broker', { tags: ['more'] }, cutsOf({ brokers: 1, partitions: 12 }, FIRST, COUNT))
+test('further seeds: three brokers', { tags: ['more'] }, cutsOf({ brokers: 3, partitions: 12 }, FIRST, COUNT))
+test(
+  'further seeds: more partitions than open files',
+  { tags: ['more'] },
+  cutsOf({ brokers: 1, partitions: 150 }, FIRST, COUNT),
+)
