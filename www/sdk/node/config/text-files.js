@@ -2,6 +2,7 @@
 import { isAscii } from 'node:buffer'
 import { closeSync, fstatSync, openSync, readSync, readdirSync, statSync } from 'node:fs'
 import { pemTextOf, textOf } from '../../base/index.js'
+import { markedTextOf, use } from './broken-text.js'
 
 export { pemTextOf, textOf }
 
@@ -9,6 +10,7 @@ export const FILE_BYTES_MAX = 1_000_000
 
 /** @param {string} path */
 function statsOf(path) {
+  use(path)
   try {
     return statSync(path)
   } catch {
@@ -64,11 +66,20 @@ export const readBytes = (path, bytesMax) => (isFile(path) ? readLimited(path, b
 /**
  * @param {string} path
  * @param {number} [bytesMax]
- * @param {import('../../base/text.js').WithoutComments} [withoutComments]
  */
-export function readText(path, bytesMax, withoutComments) {
+export function readText(path, bytesMax) {
   const bytes = readBytes(path, bytesMax)
-  return bytes && within(path, () => textOf(bytes, withoutComments, declaredEncoding(bytes)))
+  return bytes && within(path, () => textOf(bytes))
+}
+
+/**
+ * Like `readText`, but bytes that are not text become the marks of broken-text.js.
+ * @param {string} path
+ * @param {number} [bytesMax]
+ */
+export function readMarked(path, bytesMax) {
+  const bytes = readBytes(path, bytesMax)
+  return bytes && within(path, () => markedTextOf(path, bytes, declaredEncoding(bytes)))
 }
 
 /**

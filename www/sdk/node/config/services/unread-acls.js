@@ -1,7 +1,6 @@
 // Finds what may change Kafka's ACLs in a service, apart from the calls that tabmq understands. SECURITY.md says what
 // this can't find.
 import { statSync } from 'node:fs'
-import { withoutCommentLines } from '../comments.js'
 import { UNKNOWN } from '../compose/shell.js'
 import { isPassive } from './setup-commands.js'
 import { SOURCE, hasTools, unreadPartOf } from './unread-setup.js'
@@ -49,7 +48,9 @@ export function unreadRulesOf(service, { isBroker, calls, scriptTexts, allowsEve
   if (changesAcls(healthcheck)) return `tabmq can't apply the healthcheck of ${name}`
   const path = filesOf(service, programs).find((one) => {
     const text = searchedText(service.files, one)
-    return text === undefined ? SOURCE.test(one) : !scriptTexts.has(text) && changesAcls(withoutCommentLines(text))
+    return text === undefined
+      ? SOURCE.test(one)
+      : !scriptTexts.has(text) && changesAcls(text.replace(/^[ \t]*#.*/gm, ''))
   })
   if (path) return `tabmq can't apply the file ${path} of ${name}`
 
@@ -87,7 +88,7 @@ function filesOf({ files }, programs) {
 }
 
 /**
- * A file's text as the reader of scripts gets it, '' for a binary file, and undefined if it can't be read.
+ * A file's text, or undefined if it is binary or can't be read.
  * @param {Service['files']} files
  * @param {string} path
  */
@@ -96,8 +97,7 @@ function searchedText(files, path) {
     // A monitor may mount /proc, whose files have no size and may never end.
     const { source } = files.locate(path)
     if (source && statSync(source).size === 0) return ''
-    const bytes = files.bytes(path, SOURCE_BYTES_MAX)
-    return !SOURCE.test(path) && bytes?.includes(0) ? '' : new TextDecoder().decode(bytes).replace(/\r\n?/g, '\n')
+    return files.read(path, SOURCE_BYTES_MAX)
   } catch {
     return undefined
   }
