@@ -285,6 +285,42 @@ test('a change of ACLs that tabmq does not apply keeps the ports closed, whereve
     assert.match(causeOf(ON, provision(command)), /can't read the script \S+ of provision/)
 })
 
+test('a rule keeps the ports closed in whatever way it reaches a program that tabmq does not know', (t) => {
+  const deny = `${ADD} --deny-principal User:b --topic t`
+  for (const script of [
+    'python3 - <<EOF\nadmin.create_acls(rules)\nEOF',
+    `docker exec -i kafka bash <<EOF\n${deny}\nEOF`,
+    `echo "${deny}" | ssh kafka`,
+    `echo "@reboot ${deny}" > /etc/crontabs/root; crond -f`,
+    `cat > /tmp/Makefile <<EOF\nall:\n\t${deny}\nEOF\nmake -C /tmp`,
+    'kafkactl create acl --topic t --principal User:b --deny',
+  ])
+    assert.match(String(withScript(t, script).unenforced), /of init, which could take a right away$/, script)
+
+  const causeOf = (job) => withServices(t, { k: k(ON), job }, { 'play.yml': '- kafka_acl: {}' }).unenforced
+  assert.match(causeOf({ image: 'tools', environment: { RULE: deny } }), /the variables of job/)
+  assert.match(causeOf({ image: 'tools', volumes: ['.:/d'], command: 'ansible-playbook play.yml' }), /\/d\/play.yml/)
+
+  // These reach only the tool.
+  for (const script of [
+    `echo "${deny}"; ${deny} > /tmp/log; ${deny} | tee /tmp/log`,
+    `cat <<EOF | while read flags; do ${ADD} $flags; done\n--deny-principal User:b --topic t\nEOF`,
+  ])
+    assert.deepEqual(withScript(t, script), { acls: '-User:b All Topic:t', warnings: [] }, script)
+  assert.equal(causeOf({ image: 'tools', environment: { RULE: deny }, command: ['sh', '-c', '$$RULE'] }), undefined)
+})
+
+test('a missing compose file, whose services may set any rule, keeps the ports closed beside an authorizer', (t) => {
+  for (const [more, job] of [
+    [{ include: ['gone.yml'] }, { image: 'shop' }],
+    [{}, { extends: { file: 'gone.yml', service: 'rules' } }],
+  ]) {
+    const causeOf = (broker) => planned(t, { 'compose.yml': { ...more, services: { broker, job } } }).unenforced
+    assert.match(String(causeOf(k(ON))), /gone\.yml/)
+    assert.equal(causeOf(k({})), undefined)
+  }
+})
+
 test('the ordinary services beside an authorizer leave its ports open, and its ACLs applied', (t) => {
   const deny = `${ADD} --deny-principal User:b --topic t`
   const services = {

@@ -43,7 +43,6 @@ const DEPTH_MAX = 20
  * @property {string[]} unset the variables that it uses, and that are not set
  * @property {string[]} ignored what is wrong in it, each with a reason and without its value
  * @property {string[]} doubts see `Service` in service.js
- * @property {string[]} gaps see `Service` in service.js
  * @property {string[]} errors they count only if the service is started
  */
 
@@ -55,7 +54,7 @@ const DEPTH_MAX = 20
  */
 export function declarationOf(service, folder, variables) {
   /** @type {Declaration} */
-  const declaration = { keys: {}, unset: [], ignored: [], doubts: [], gaps: [], errors: [] }
+  const declaration = { keys: {}, unset: [], ignored: [], doubts: [], errors: [] }
   const lookup = {
     get: (/** @type {string} */ name) => variables.get(name),
     unset: (/** @type {string} */ name) => void declaration.unset.push(name),
@@ -196,7 +195,6 @@ export const merged = (base, override) => ({
   unset: [...new Set([...(base?.unset ?? []), ...override.unset])],
   ignored: [...new Set([...(base?.ignored ?? []), ...override.ignored])],
   doubts: [...new Set([...(base?.doubts ?? []), ...override.doubts])],
-  gaps: [...new Set([...(base?.gaps ?? []), ...override.gaps])],
   errors: [...new Set([...(base?.errors ?? []), ...override.errors])],
 })
 

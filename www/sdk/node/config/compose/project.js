@@ -56,10 +56,11 @@ export function loadProject(files, env) {
   /** @type {Map<string, { declaration: Declaration, variables: Variables }>} */
   const declared = new Map()
   /**
-   * A clause for each of the project's env files that is missing. Without them, any service may lack a password.
+   * A clause for each missing env file or compose file. They count for all services, since they may have any password,
+   * or the setup of any broker.
    * @type {string[]}
    */
-  const missingEnvFiles = []
+  const gaps = []
   /** @type {Map<string, ComposeFile | undefined>} */
   const opened = new Map()
   /**
@@ -107,13 +108,12 @@ export function loadProject(files, env) {
     const path = link.file ? pathIn(folder, scalarOf(link.file)) : undefined
     const other = path ? open(path) : file
     if (!other || declarationsOf(other, service).length === 0) {
-      const gap = `extends ${service}, which is missing from ${path ?? file.path}`
-      warnings.push(service ? `${name} ${gap}` : `the extends of ${name} names no service`)
-      return {
-        ...declaration,
-        keys,
-        gaps: [...declaration.gaps, service ? `it ${gap}` : 'its extends names no service'],
-      }
+      gaps.push(
+        service
+          ? `${name} extends ${service}, which is missing from ${path ?? file.path}`
+          : `the extends of ${name} names no service`,
+      )
+      return { ...declaration, keys }
     }
 
     const base = withExtends(other, service, path ? dirname(path) : folder, variables, depth + 1)
@@ -133,17 +133,13 @@ export function loadProject(files, env) {
     const longForm = isMapping(entry) ? entry : { path: entry }
     const pathsOf = (/** @type {unknown} */ value) => listOf(value).map((one) => pathIn(folder, textOf(one, variables)))
     const includedFiles = pathsOf(longForm.path).flatMap((path) => {
-      if (!open(path)) warnings.push(`the included file ${path} is ${absenceOf(path)}`)
+      if (!open(path)) gaps.push(`the included file ${path} is ${absenceOf(path)}`)
       return open(path) ?? []
     })
     if (includedFiles.length === 0) return
 
     const [projectFolder = dirname(includedFiles[0].path)] = pathsOf(longForm.project_directory)
-    add(
-      includedFiles,
-      projectFolder,
-      withEnvFiles(variables, projectFolder, pathsOf(longForm.env_file), missingEnvFiles),
-    )
+    add(includedFiles, projectFolder, withEnvFiles(variables, projectFolder, pathsOf(longForm.env_file), gaps))
   }
 
   /**
@@ -185,7 +181,7 @@ export function loadProject(files, env) {
   }
 
   const folder = dirname(resolve(files[0].path))
-  const variables = projectVariables(env, folder, missingEnvFiles)
+  const variables = projectVariables(env, folder, gaps)
   const named = files.flatMap(documentsOf).findLast(({ root }) => root.name)?.root.name
   const givenName = variables.get('COMPOSE_PROJECT_NAME') || textOf(named, variables)
   const project = (givenName || basename(folder)).toLowerCase().replace(/^[\W_]+|[^\w-]/g, '')
@@ -200,7 +196,6 @@ export function loadProject(files, env) {
       .flatMap((one) => listOf(declared.get(one)?.declaration.keys.volumes).map(mappingOf))
       .map((mount) => (tmpfsVolumes.has(scalarOf(mount.volume)) ? { ...mount, isDurable: false } : mount))
     const keys = { ...declaration.keys, volumes }
-    const gaps = [...declaration.gaps, ...missingEnvFiles]
     return serviceOf(name, { ...declaration, keys, gaps }, serviceVariables, resources)
   })
   return {
@@ -208,7 +203,7 @@ export function loadProject(files, env) {
     name: givenName && project,
     services,
     profiles: (variables.get('COMPOSE_PROFILES') ?? '').split(',').flatMap((name) => name.trim() || []),
-    warnings: [...missingEnvFiles, ...warnings],
+    warnings: [...gaps, ...warnings],
   }
 }
 

@@ -41,6 +41,7 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[]} hereDocuments
  * @property {string[]} unread the scripts that it runs, and that the files don't have
  * @property {string[][]} programs the commands that are neither a function nor a script that was read
+ * @property {string[]} passedOn the texts that its scripts give to programs as input, or write to files
  * @property {string[]} scriptTexts the scripts that were read
  * @property {string} healthcheck its command, which is not read as a script
  * @property {string[]} edited the settings of a broker that its commands change, which tabmq doesn't follow
@@ -63,7 +64,7 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
 
 /**
  * @param {string} name
- * @param {import('./declaration.js').Declaration} declaration
+ * @param {import('./declaration.js').Declaration & { gaps: string[] }} declaration
  * @param {Map<string, string>} variables the variables of the project
  * @param {Resources} resources
  * @returns {Service}
@@ -210,6 +211,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     hereDocuments: mainScript.hereDocuments,
     unread: [...mainScript.unread, ...hookScript.unread],
     programs: [...mainScript.programs, ...hookScript.programs],
+    passedOn: [...mainScript.passedOn, ...hookScript.passedOn],
     scriptTexts: [...mainScript.scriptTexts, ...hookScript.scriptTexts],
     healthcheck: [mappingOf(keys.healthcheck).test].flat().map(scalarOf).join(' '),
     edited: [...new Set(edits.map(([target]) => target))],

@@ -21,6 +21,7 @@ export { UNKNOWN }
  * @property {string[][]} edits the variables and files that the scripts change, each with the text that may get into it
  * @property {string[]} unread the paths of scripts that are run, but whose text is not available
  * @property {string[][]} programs
+ * @property {string[]} passedOn
  * @property {string[]} scriptTexts
  * @property {string[][]} likely
  * @property {string[][]} [assumed]
@@ -62,6 +63,7 @@ const ROUTINE = /^(date|expr|seq|dirname|pwd|trap|shift|read)( |$)|^cat$/
 const USER_LOOKUP = /rabbitmqctl.{0,99} (?:authenticate_user|list_users.{0,99} grep(?: -[qwxiEF]+)*) (\S+)/
 const TOOL = /(^|\/)(kafka-[a-z-]+(\.sh)?|rpk|cub|rabbitmq(ctl|admin|-diagnostics))$/
 const SCRIPT_NAME = /(^|\/)\w[\w-]*$|\.(sh|bash|env)$/
+const FOLLOWS_INPUT = /^(cat|read|mapfile|readarray)$/
 const RUNS_NO_FILE = /^(echo|printf|cat|grep|sed|test|\[\[?|ls|chmod|chown)$/
 
 /** @param {MaybeBoolean} answer */
@@ -82,6 +84,7 @@ export const emptyScript = () => ({
   edits: [],
   unread: [],
   programs: [],
+  passedOn: [],
   scriptTexts: [],
 })
 
@@ -119,6 +122,7 @@ export function commandsOf(starts, files) {
     edits: [...new Map([...assuming.edits, ...possible.edits].map((edit) => [String(edit), edit])).values()],
     unread: [...new Set([...assuming.unread, ...possible.unread])],
     programs: [...assuming.programs, ...possible.programs],
+    passedOn: [...assuming.passedOn, ...possible.passedOn],
     scriptTexts: [...assuming.scriptTexts, ...possible.scriptTexts],
     isCut: assuming.isCut || possible.isCut,
   }
@@ -534,7 +538,10 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
 
       const copies = /^(cp|mv|tee)$/.test(words[0]) || (words[0] === 'sed' && words.includes('-i'))
       const target = copies ? words.at(-1) : commands[end]?.output?.word
-      if (target && !target.startsWith('/dev/')) recordEdit(target, commands, input)
+      if (target && !target.startsWith('/dev/')) {
+        recordEdit(target, commands, input)
+        listing.passedOn.push(output)
+      }
 
       const isProbe = !assumesSuccess && /\/(?!dev\/|null|std)/.test(`${target} ${commands[end]?.input?.word}`)
       if (succeeded && (mayHaveFailed || isProbe)) succeeded = undefined
@@ -721,6 +728,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
 
     if (!body) {
       listing.programs.push(words)
+      if (!FOLLOWS_INPUT.test(words[0])) listing.passedOn.push(input)
       succeeded = statusOf(words)
       if (!RUNS_NO_FILE.test(words[0]) && hasTool(words)) return UNKNOWN
       if (!RUNS_NO_FILE.test(words[0])) for (const word of words) if (SCRIPT_NAME.test(word)) scriptNames.add(word)

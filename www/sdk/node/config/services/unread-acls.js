@@ -3,13 +3,13 @@
 import { statSync } from 'node:fs'
 import { UNKNOWN } from '../compose/shell.js'
 import { isPassive } from './setup-commands.js'
-import { SOURCE, hasTools, unreadPartOf } from './unread-setup.js'
+import { SOURCE, hasTools, isPath, unreadPartOf } from './unread-setup.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 
 /** How Kafka's tools, client libraries, Terraform and the REST proxy may take a right away. */
 const LIMITS_RIGHTS =
-  /deny-(princ|role)|kafka-acl[^]{0,300}--remove|rpk (security )?acl delete|(create|delete)_?acls|kafka_acl\b|\/clusters\/[^\s/]*\/acls/i
+  /deny-(princ|role)|kafka-acl[^]{0,300}--remove|\bacl (delete|.{0,300}--deny)|(create|delete)_?acls|kafka_acl\b|\/clusters\/[^\s/]*\/acls/i
 const GRANTS_RIGHTS = /allow-(princ|role)/
 const SETS_UP = /(?<![a-z])acls?(?![a-z])|kafka.{0,99}(init|setup)|(init|setup).{0,99}kafka/i
 const KCAT = /(^|[/-])k(afka)?cat$/
@@ -29,11 +29,12 @@ const SOURCE_BYTES_MAX = 10 << 20
  * @returns {string | undefined}
  */
 export function unreadRulesOf(service, { isBroker, calls, scriptTexts, allowsEveryone }) {
-  const { name, images, healthcheck } = service
+  const { name, images, env, healthcheck, passedOn } = service
   const understood = new Set(calls.map(({ words }) => String(words)))
   const isKnown = (/** @type {string[]} */ words) =>
     words.some((word) => KNOWN_TOOL.test(word) || KCAT.test(word)) || understood.has(String(words))
   const programs = service.programs.filter((words) => !isPassive(words))
+  const unknown = programs.filter((words) => !isKnown(words))
 
   // Where one lost grant opens a topic to everyone, any job may be the one that protects it.
   const maySetUp =
@@ -45,12 +46,18 @@ export function unreadRulesOf(service, { isBroker, calls, scriptTexts, allowsEve
 
   const changesAcls = (/** @type {string} */ text) =>
     LIMITS_RIGHTS.test(text) || (allowsEveryone && GRANTS_RIGHTS.test(text))
-  if (changesAcls(healthcheck)) return `tabmq can't apply the healthcheck of ${name}`
-  const path = filesOf(service, programs).find((one) => {
+  const mentionsChange = (/** @type {string} */ text) => changesAcls(text.replace(/^[ \t]*#.*/gm, ''))
+  const given = {
+    'the healthcheck': [healthcheck],
+    'a text in a script': passedOn,
+    // The calls have got what they need of them.
+    'the variables': calls.length > 0 ? [] : [...env].flat(),
+  }
+  const [part] = Object.entries(given).find(([, texts]) => texts.some(mentionsChange)) ?? []
+  if (part) return `tabmq can't apply ${part} of ${name}`
+  const path = filesOf(service, programs, unknown).find((one) => {
     const text = searchedText(service.files, one)
-    return text === undefined
-      ? SOURCE.test(one)
-      : !scriptTexts.has(text) && changesAcls(text.replace(/^[ \t]*#.*/gm, ''))
+    return text === undefined ? SOURCE.test(one) : !scriptTexts.has(text) && mentionsChange(text)
   })
   if (path) return `tabmq can't apply the file ${path} of ${name}`
 
@@ -58,24 +65,27 @@ export function unreadRulesOf(service, { isBroker, calls, scriptTexts, allowsEve
   const isOpaque =
     !isBroker &&
     [name, ...images].some((word) => SETS_UP.test(word)) &&
-    !programs.some(isKnown) &&
+    unknown.length === programs.length &&
     !images.some((image) => KCAT.test(image))
   if (isOpaque && service.programs.length === 0) return `tabmq can't read what the image of ${name} runs`
   // A command that starts with a dash is the rest of a call whose line lacks a backslash.
   const isStray = (/** @type {string[]} */ words) =>
     isOpaque || (calls.length > 0 && /^\p{Pd}/u.test(words[0])) || changesAcls(words.join(' '))
-  const [program] = programs.find((words) => !isKnown(words) && isStray(words)) ?? []
+  const [program] = unknown.find(isStray) ?? []
   // The rest may be a password.
   return program && `tabmq can't read the command ${/^[^\s=]*/.exec(program.replaceAll(UNKNOWN, '…'))} of ${name}`
 }
 
 /**
- * The programs among the files that a service mounts or names. Subfolders are left out, since they have its libraries.
+ * The programs among the files that a service mounts or names, and all files that it names to unknown programs.
+ * Subfolders are left out, since they have its libraries.
  * @param {Service} service
  * @param {string[][]} programs
+ * @param {string[][]} unknown
  */
-function filesOf({ files }, programs) {
-  const named = [...new Set(programs.flat())].flatMap((word) => (SOURCE.test(word) ? files.find(word) : []))
+function filesOf({ files }, programs, unknown) {
+  const names = [...programs.flat().filter((word) => SOURCE.test(word)), ...unknown.flat().filter(isPath)]
+  const named = [...new Set(names)].flatMap((word) => files.find(word))
   const mounted = files.targets.flatMap((target) => {
     try {
       return files.has(target) ? target : files.locate(target).source ? files.filesIn(target) : []
@@ -84,7 +94,7 @@ function filesOf({ files }, programs) {
       return []
     }
   })
-  return [...new Set([...named, ...mounted])].filter((path) => SOURCE.test(path) || SCRIPT.test(path))
+  return [...new Set([...named, ...mounted.filter((path) => SOURCE.test(path) || SCRIPT.test(path))])]
 }
 
 /**

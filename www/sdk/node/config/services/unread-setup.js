@@ -16,6 +16,9 @@ const KAFKA_TOOL =
 const START_SCRIPT = /^\/((opt|usr)\/.*\/)?([\w-]*[_-])?(entrypoint|run|start|launch)\.sh$/
 export const SOURCE = /\.(py|[cm]?[jt]s|rb|go|java)$/
 
+/** @param {string} word */
+export const isPath = (word) => /^[\w./-]+$/.test(word)
+
 /** @param {Service} service */
 export const hasTools = ({ images }) => images.some((image) => HAS_TOOLS.test(image))
 
@@ -57,7 +60,7 @@ export function unreadPartOf(service, setsUp = hasTools(service)) {
     program.endsWith(UNKNOWN) || isMounted(service, program) || (setsUp && /^(?!.*bin\/).*\//.test(program))
   // Any program may run a script that it is given, as `timeout` does.
   const isCode = (/** @type {string} */ word, /** @type {string} */ previous) =>
-    /^[\w./-]+$/.test(word) && (/\.(ba)?sh$/.test(word) || (setsUp && (SOURCE.test(word) || previous === '-jar')))
+    isPath(word) && (/\.(ba)?sh$/.test(word) || (setsUp && (SOURCE.test(word) || previous === '-jar')))
   const paths = programs
     .filter((words) => !isPassive(words) && !changeOf(words))
     .flatMap((words) =>
