@@ -143,7 +143,6 @@ export { withShortList } from './short-list.js'
 export {
   HEAD_BYTES,
   TextError,
-  blanking,
   decodeText,
   decoderFor,
   markedEncoding,

@@ -198,16 +198,6 @@ for (const [encoding, word] of Object.entries(WORDS)) {
   })
 }
 
-test('a byte that may be a backslash or half of a character is refused if that decides about access', (t) => {
-  for (const [name, text, word = WORDS['Shift-JIS']] of [
-    ['setup.sh', `echo §\n${DENY}\n`],
-    ['setup.sh', `echo "§"\n${DENY}\necho "§"\n`],
-    ['setup.sh', `WHO=a; echo §\nWHO=b; echo §\n${DENY} --deny-principal User:$WHO\n`, '8360'],
-    ['k.env', 'A="§"\nKAFKA_SUPER_USERS=User:ann\nB=a"\n'],
-  ])
-    assert.throws(() => planWith(t, name, text, word), new RegExp(`${name}: line 1 .*not UTF-8`), text)
-})
-
 test('a script decides nothing by bytes that are not text', (t) => {
   // Both words decode to the same replacement character.
   const script = `if [ \xe9 != \xe8 ]; then ${DENY}; fi`

@@ -1,5 +1,6 @@
 // Config files may have bytes that are not text, as long as nothing uses them. Such bytes become a mark that stands for
 // their file and line. The parsers pass it on like any letter, and `withoutBroken` refuses a result that has one.
+// An ASCII byte counts as itself even inside a character of Shift-JIS, as it does for a container's shell.
 import { inspect } from 'node:util'
 import { textOf } from '../../base/index.js'
 
@@ -7,19 +8,16 @@ import { textOf } from '../../base/index.js'
 const FIRST_MARK = 0x100000
 const MARK = /[\u{100000}-\u{10fffd}]/gu
 const MARKS_MAX = 0xfffe
-const PLACES_SHOWN_MAX = 5
-/** The second byte of a character in Shift-JIS, GBK or Big5 may be a sign that changes how the next lines are read. */
-const NOT_ASCII = /([^\0-\x7f]+)([\\`|]?)/g
 
 /** The file and line of each mark. The first one stands for those that get no mark of their own. */
 const places = ['a file: a line']
 /** @type {Map<string, number>} */
 const indexes = new Map()
 /**
- * The reading that is under way. `used`: the first place that it has used. `unsure`: the places that a sign follows.
- * @type {{ dropsSigns?: boolean, used?: string, unsure: Set<string> }}
+ * The first place with a mark that the present reading has used.
+ * @type {string | undefined}
  */
-let reading = { unsure: new Set() }
+let used
 
 /**
  * Lets `textOf` accept any bytes, except for those of a binary file.
@@ -42,12 +40,10 @@ export const markedTextOf = (path, bytes, declared) => withMarks(path, textOf(by
 export function withMarks(path, text) {
   if (!text.includes('\ufffd')) return text
   const lines = text.split('\n').map((line, at) =>
-    line.replace(NOT_ASCII, (whole, letters, sign) => {
-      if (!letters.includes('\ufffd')) return whole
+    line.replaceAll('\ufffd', () => {
       const place = `${path}: line ${at + 1}`
       if (!indexes.has(place) && places.length < MARKS_MAX) indexes.set(place, places.push(place) - 1)
-      if (sign) reading.unsure.add(place)
-      return String.fromCodePoint(FIRST_MARK + (indexes.get(place) ?? 0)) + (reading.dropsSigns ? '' : sign)
+      return String.fromCodePoint(FIRST_MARK + (indexes.get(place) ?? 0))
     }),
   )
   return lines.join('\n')
@@ -75,43 +71,24 @@ export function brokenPlaceIn(value) {
  * @param {unknown} value
  */
 export function use(value) {
-  reading.used ??= brokenPlaceIn(value)
+  used ??= brokenPlaceIn(value)
 }
 
 /**
- * Returns what `read` makes of the files. Throws if that, a warning or a value given to `use` has a mark. It also
- * throws if the result depends on whether the signs after the marks are parts of their characters.
+ * Returns what `read` makes of the files. Throws if that, a warning or a value given to `use` has a mark.
  * @template T
- * @param {(warn: (sentence: string) => void) => T} read synchronous, and may be called twice
+ * @param {(warn: (sentence: string) => void) => T} read synchronous
  * @param {(sentence: string) => void} warn
  */
 export function withoutBroken(read, warn) {
-  const refusal = (/** @type {string} */ place) =>
-    new Error(`${place} has a character that is damaged or not UTF-8. Save the text as UTF-8`)
-  const first = (reading = /** @type {typeof reading} */ ({ unsure: new Set() }))
-  let result
+  used = undefined
   try {
-    result = read((sentence) => (brokenPlaceIn(sentence) ? use(sentence) : warn(sentence)))
+    const result = read((sentence) => (brokenPlaceIn(sentence) ? use(sentence) : warn(sentence)))
     use(result)
+    if (!used) return result
   } catch (error) {
     use(error.message)
-    if (!first.used) throw error
+    if (!used) throw error
   }
-  if (first.used) throw refusal(first.used)
-  if (first.unsure.size > 0 && shownWithoutSigns(read) !== shown(result))
-    throw refusal([...first.unsure].slice(0, PLACES_SHOWN_MAX).join(' or '))
-  return /** @type {T} */ (result)
-}
-
-/** @param {(warn: () => void) => unknown} read */
-function shownWithoutSigns(read) {
-  reading = { dropsSigns: true, unsure: new Set() }
-  try {
-    const result = read(() => {})
-    return reading.used ? undefined : shown(result)
-  } catch {
-    return undefined
-  } finally {
-    reading.dropsSigns = false
-  }
+  throw new Error(`${used} has a character that is damaged or not UTF-8. Save the text as UTF-8`)
 }

@@ -7,9 +7,6 @@ import { servicesIn } from './compose/project.js'
 import { notSet } from './compose/service.js'
 import { mappingOf, parseYaml } from './compose/yaml.js'
 
-// `planOf` refuses the bytes that matter.
-export { anyBytes as withoutConfigComments } from './broken-text.js'
-
 const NAME = /^[A-Za-z_][\w.-]*$/
 export const VARIABLE = /^[A-Z\d_]+$/
 /** A line that only YAML has. */
