@@ -1,12 +1,11 @@
 // `npx tabmq` without a command: a cluster on this machine, until Ctrl-C.
 import { readFileSync } from 'node:fs'
-import { TabmqFileError, TabmqSnapshotError, createCluster } from '../../index.js'
+import { TabmqFileError, TabmqSnapshotError } from '../../index.js'
 import {
   GUARDS_PORTS,
   IF_MISSING,
   JOURNAL_TOPIC,
   NAMES_IN_FILES,
-  PREPARE,
   SKIPS_AUTHORIZER,
   QUEUE_LINK,
   hasAuthorizer,
@@ -16,6 +15,7 @@ import {
   superUsersIn,
 } from '../../base/index.js'
 import { ensureStartTopics } from '../../cluster/index.js'
+import { importAmqp } from '../../platform/index.js'
 import { THIS_MACHINE, controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
 import { storedIn } from '../folder/read-folder.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
@@ -27,7 +27,8 @@ import { CLUSTER, FOR_BROKERS } from './flags.js'
 import { readPlan } from './config-files.js'
 import { checkListenerConfigs, checkLogFolders, warnOfConflicts, warnOfSpareAddresses } from './conflicts.js'
 import { JournalCommand } from './journal.js'
-import { checkReplicas, loadOnce } from './load.js'
+import { createGuarded } from './guarded-start.js'
+import { checkReplicas, isNewTo, loadOnce } from './load.js'
 import { checkPorts } from './port-check.js'
 import { checkDefinitions } from './definitions-check.js'
 import { checkProtection } from './protection.js'
@@ -285,30 +286,33 @@ async function runCluster() {
   /** @type {Awaited<ReturnType<typeof loadOnce>> | null} */
   let loaded = null
   const isNewFolder = dataDir !== undefined && !storedIn(dataDir)
-  /**
-   * Checks what a running cluster must answer, and then makes the first change. Nothing after it should fail.
-   * @param {import('../../index.js').Cluster} cluster
-   */
-  async function prepare(cluster) {
+  /** @param {import('../../index.js').Cluster} cluster */
+  function linkQueues(cluster) {
     /** @type {import('../../amqp/messages.js').Link} */
     const link = Object(cluster)[QUEUE_LINK]
     link.isSeparate = isSeparate
     link.hasOpenJms = access.hasOpenJms
     link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
     if (isSeparate || hasLocalGuest || skipsAuthorizer) link.hideTopics?.([])
+  }
 
+  /**
+   * Checks what a running cluster must answer, and then makes the first change. Nothing after it should fail.
+   * @param {import('../../index.js').Cluster} cluster
+   */
+  async function checkAndLoad(cluster) {
     const checkFiles = async () => {
+      await checkJmsPorts(cluster, Boolean(kafka))
       await ensureStartTopics(cluster, plan?.alteredTopics ?? [], undefined, true)
       await checkDefinitions(cluster, definitions, { snapshot, topics, rabbitmqVersion: rabbitmqVersion.version })
     }
     if (dataDir && !isNewFolder) await checkFiles()
-    loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir }))
+    loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir, topics }))
     // A failure empties a new folder, so its check can follow the load, and needs no copy of the snapshot in memory.
     if (isNewFolder) await checkFiles()
   }
 
-  const cluster = await createCluster({
-    ...{ [PREPARE]: prepare },
+  const options = {
     brokers: brokerCount,
     profile: /** @type {any} */ (profile),
     kafkaVersion: kafkaVersion.version,
@@ -322,6 +326,12 @@ async function runCluster() {
     clusterId: values['cluster-id'] ?? plan?.clusterId,
     dataDir,
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
+  }
+  const cluster = await createGuarded(options, {
+    link: linkQueues,
+    check: checkAndLoad,
+    hasChecks: plan !== undefined || topics.length > 0 || definitions.length > 0,
+    snapshot: snapshot && isNewTo(dataDir, snapshot) ? snapshot : null,
   })
   undoSettings = Object(cluster)[QUEUE_LINK].undoSettings
   if (dataDir && plan) await ensureStartTopics(cluster, plan.alteredTopics)
@@ -472,6 +482,21 @@ async function runCluster() {
     ? ''
     : queueHint(urls)
   console.log(`ready\n\n${tryQueues}${tryKafka}${securityHint(openRows)}Ctrl-C ends the cluster.`)
+}
+
+/**
+ * Refuses a start whose only ports are those of an ActiveMQ that the stored data keeps closed.
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {boolean} hasKafka
+ */
+async function checkJmsPorts(cluster, hasKafka) {
+  if (hasKafka || !access.hasOpenJms) return
+  const ifShared = decidedPorts(groups, queueAccess(plan, flags, true), hasLocalGuest)
+  if (ifShared.some(({ isOpen }) => isOpen) || !(await hasJournal(cluster))) return
+  if (await isJmsSeparate(await (await importAmqp()).openQueues(cluster))) return
+  portDecisions = ifShared
+  warnOfQueuePorts()
+  refuse('no port is open for clients', 2)
 }
 
 function warnOfQueuePorts() {

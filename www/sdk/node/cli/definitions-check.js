@@ -3,6 +3,7 @@
 import { createCluster } from '../../index.js'
 import { JOURNAL_TOPIC, QUEUE_LINK } from '../../base/index.js'
 import { importAmqp } from '../../platform/index.js'
+import { withoutDots } from './load.js'
 import { hasJournal, load } from './queues.js'
 
 /** @import { Cluster, ClusterOptions, TopicSpec } from '../../index.js' */
@@ -25,11 +26,12 @@ export async function checkDefinitions(cluster, files, { snapshot, topics, rabbi
     const loadsQueues = !isStored && snapshot?.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
     if (loadsQueues && !(await snapshot?.restore(trial).catch(() => undefined))) return
 
-    // A topic can be a stream's, so the trial needs those that the files may name.
+    // A topic can be a stream's, so the trial needs those that the files may name, or collide with.
     const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
     const names = await admin.listTopics().finally(() => admin.disconnect())
     for (const { topic } of [...topics, ...(snapshot?.topics ?? [])]) names.push(topic)
-    const named = [...new Set(names)].filter((name) => files.some(({ text }) => text.includes(`"${name}"`)))
+    const texts = files.map(({ text }) => withoutDots(text))
+    const named = [...new Set(names)].filter((name) => texts.some((text) => text.includes(`"${withoutDots(name)}"`)))
     await trial
       .kafka()
       .admin()

@@ -4,12 +4,14 @@
 // written after the restore. So a crash between the two leads to a refusal, and never to a start without the data.
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
+import { JOURNAL_TOPIC } from '../../base/index.js'
 import { readText } from '../config/text-files.js'
 import { LOADED_FILE } from '../folder/data-folder.js'
 import { storedIn } from '../folder/read-folder.js'
 import { replaceFile } from '../folder/sync.js'
 import { refuse } from '../../tools/index.js'
 import { printable } from './arguments.js'
+import { hasJournal } from './queues.js'
 
 /** @typedef {Awaited<ReturnType<typeof import('./snapshots.js').snapshotToLoad>>} Snapshot */
 /** @typedef {{ digest: string, topics: string[] }} Loaded */
@@ -39,27 +41,67 @@ export function checkReplicas(snapshot, specs, { brokers, folder }) {
 }
 
 /**
+ * True unless the data folder has loaded the snapshot at an earlier start.
+ * @param {string | undefined} folder
+ * @param {Snapshot} snapshot
+ */
+export function isNewTo(folder, snapshot) {
+  const digest = digestOf(snapshot)
+  return !folder || !loadedIn(folder).some((one) => one.digest === digest)
+}
+
+/**
  * Resolves with what it has loaded, or with undefined if the folder has the snapshot already.
  * @param {import('../../index.js').Cluster} cluster
  * @param {Snapshot} snapshot
- * @param {{ path: string, folder?: string }} where the snapshot's file, and the data folder
+ * @param {{ path: string, folder?: string, topics: { topic: string }[] }} start the snapshot's file, the data folder,
+ *   and the topics that are created after the load
  */
-export async function loadOnce(cluster, snapshot, { path, folder }) {
+export async function loadOnce(cluster, snapshot, { path, folder, topics: startTopics }) {
   const digest = digestOf(snapshot)
   const earlier = folder ? loadedIn(folder) : []
   const same = earlier.find((one) => one.digest === digest)
   // If all its topics were deleted since, nothing is left of the snapshot.
   if (same && (await hasAnyOf(cluster, same.topics))) return undefined
 
+  /** @param {string[]} names */
+  function refuseExisting(names) {
+    const conflict = `${path} is not loaded, because the data folder ${folder} already has these topics: ${names.join(', ')}`
+    return refuse(`--load: ${printable(conflict)}. Use a new folder, or leave out --load to keep this one's data`, 2)
+  }
+
+  checkCollisions(snapshot, startTopics)
+  // A restore would replace the journal of a running queue server, and only then find that their definitions clash.
+  const hasQueues = snapshot.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
+  if (folder && hasQueues && (await hasJournal(cluster)))
+    refuseExisting((await topicsIn(cluster)).filter((name) => snapshot.topics.some(({ topic }) => topic === name)))
+
   /** @type {Set<string>} */
   const topics = new Set()
   const summary = await snapshot.restore(cluster, { onProgress: ({ topic }) => topics.add(topic) }).catch((error) => {
     if (!folder || error.why !== 'topicsExist') throw error
-    const conflict = `${path} is not loaded, because the data folder ${folder} already has these topics: ${error.names.join(', ')}`
-    return refuse(`--load: ${printable(conflict)}. Use a new folder, or leave out --load to keep this one's data`, 2)
+    return refuseExisting(error.names)
   })
   if (folder) save(folder, [...earlier.filter((one) => one !== same), { digest, topics: [...topics] }])
   return { summary, topics }
+}
+
+/**
+ * Kafka treats `.` and `_` in the name of a topic as the same.
+ * @param {string} text
+ */
+export const withoutDots = (text) => text.replaceAll('.', '_')
+
+/**
+ * @param {Snapshot} snapshot
+ * @param {{ topic: string }[]} startTopics
+ */
+function checkCollisions({ topics }, startTopics) {
+  const names = new Map(topics.map(({ topic }) => [withoutDots(topic), topic]))
+  for (const { topic } of startTopics) {
+    const saved = names.get(withoutDots(topic)) ?? topic
+    if (saved !== topic) refuse(`--load: ${printable(`its topic ${saved} collides with the topic ${topic}`)}`, 2)
+  }
 }
 
 /**
@@ -77,10 +119,15 @@ function digestOf({ entries }) {
  * @param {string[]} names
  */
 async function hasAnyOf(cluster, names) {
+  const existing = new Set(await topicsIn(cluster))
+  return names.some((name) => existing.has(name))
+}
+
+/** @param {import('../../index.js').Cluster} cluster */
+async function topicsIn(cluster) {
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
   const { topics } = await admin.describeTopics().finally(() => admin.disconnect())
-  const existing = new Set(topics.map(({ name }) => name))
-  return names.some((name) => existing.has(name))
+  return topics.map(({ name }) => name)
 }
 
 /**
