@@ -10,9 +10,8 @@ export interface BlindSpot {
    * - `earlyAck`: the consumer's library by default acknowledges or commits before the work is done.
    * - `noGroup`: a Kafka consumer has no group, and is not one of this cluster object's own.
    * - `unknownTopic`: a Kafka consumer may subscribe to a topic that did not exist when it began.
-   * - `unfinished` is never reported, because a wait times out for work that is left.
    */
-  kind: 'autoAck' | 'earlyAck' | 'noGroup' | 'unknownTopic' | 'unfinished'
+  kind: 'autoAck' | 'earlyAck' | 'noGroup' | 'unknownTopic'
   /** Names the client, and the setting or option that helps. */
   message: string
   /** Kafka's client id, or the name of the connection. Empty if the client has none. */
