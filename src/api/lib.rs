@@ -1,4 +1,4 @@
-//! The API that the crate `tabmq` exports. Apps may also depend on it as `tabmq-api`.
+//! The API that the crate `tabmq` exports.
 
 mod error;
 #[cfg(not(target_arch = "wasm32"))]
