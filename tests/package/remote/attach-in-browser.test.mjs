@@ -6,6 +6,7 @@ import { connect, createServer } from 'node:net'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { WebSocketServer } from 'ws'
+import { PACKAGE_VERSION } from '../../../www/sdk/base/versions.js'
 import { PATIENT, freePorts, gateway, kafkajs } from '../../support/node.mjs'
 import { defer, fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
 import { goTo, openPage, ready, says, violations } from '../../support/page.mjs'
@@ -139,7 +140,11 @@ test("a page learns that a broker's port is in use, and the command prints a new
 
 test('a page closes its WebSocket as a browser allows it, whatever the reason is', async (t) => {
   /** @type {Record<string, string>} */
-  const hellos = { newer: '{"version":2}', garbage: 'null', long: '{"host":"127.0.0.1","port":1}' }
+  const hellos = {
+    newer: '{"version":"99.0.0"}',
+    garbage: 'null',
+    long: JSON.stringify({ version: PACKAGE_VERSION, host: '127.0.0.1', port: 1 }),
+  }
   /** @type {Promise<[number, Buffer]>[]} */
   const closes = []
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket, { url }) => {
@@ -157,7 +162,7 @@ test('a page closes its WebSocket as a browser allows it, whatever the reason is
     t,
     [...Object.keys(hellos), 'x#y'].map((path) => at + path),
   )
-  assert.match(newer, /^KafkaJSConnectionError: this page has an older tabmq than the command: reload/)
+  assert.match(newer, /^KafkaJSConnectionError: this page has tabmq \S+, and the command 99\.0\.0: reload/)
   assert.match(garbage, /^KafkaJSConnectionError: it sends what no tabmq sends/)
   assert.match(long, /^TabmqListenError: .*포트/)
   assert.match(fragment, /^KafkaJSConnectionError: .*fragment/)

@@ -51,7 +51,7 @@ async function statusOf(url, host) {
 }
 
 for (const [name, start] of Object.entries(COMMANDS))
-  test(`${name} refuses other hosts and newer pages, greets older ones, and limits a message`, async (t) => {
+  test(`${name} refuses other hosts, names its version, and limits a message`, async (t) => {
     const url = await start(t)
     const { port } = new URL(url())
     for (const other of ['other.test', 'localhost.other.test', '127.0.0.1.other.test', 'a@localhost', '192.0.2.1']) {
@@ -61,13 +61,12 @@ for (const [name, start] of Object.entries(COMMANDS))
     }
     for (const own of ['localhost', 'LOCALHOST.', 'app.localhost', '127.0.0.1', '[::1]'])
       assert.equal(await statusOf(url(), `${own}:${port}`), name === 'ui' ? 200 : 426, own)
-    const newer = await page(t, url(), { protocols: ['tabmq.2'] })
-    assert.match(newer.refusal, /^1008 the command is of an older tabmq than this page: update tabmq/)
 
-    for (const protocols of [[], ['tabmq.2', 'tabmq.1']]) {
+    // A page of 0.9.0 offers a subprotocol. Unless that is chosen, a browser does not show it the hello.
+    for (const protocols of [[], ['tabmq.1']]) {
       const used = url()
       const { socket, hello, closed } = await page(t, used, { host: `localhost:${port}`, protocols })
-      assert.deepEqual([hello.version, socket.protocol], [name === 'ui' ? PACKAGE_VERSION : 1, protocols[1] ?? ''])
+      assert.deepEqual([hello.version, socket.protocol], [PACKAGE_VERSION, protocols[0] ?? ''])
       socket.send(Buffer.alloc(256 * 1024))
       socket.ping()
       await once(socket, 'pong')
@@ -83,32 +82,40 @@ test('with --host 0.0.0.0, IP addresses and the hosts of --origin are admitted, 
   assert.deepEqual(await Promise.all(statuses), [426, 426, 426, 403])
 })
 
-test('a page works with a command that names no version, and says what to do about a newer one', async (t) => {
-  const real = await COMMANDS.pipe(t)
+test('a page refuses a command of another version, and tells it why', async (t) => {
   /** @type {number | string | undefined} */
   let version
-  // Passes everything on, and changes the hello.
+  /** @type {Promise<unknown[]>} */
+  let closed
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket) => {
-    const command = new WebSocket(real()).on('error', () => {})
-    command.once('message', (hello) => {
-      socket.send(JSON.stringify({ ...JSON.parse(String(hello)), version }))
-      command.on('message', (data, binary) => socket.send(data, { binary }))
-    })
-    socket.on('message', (data, binary) => command.send(data, { binary })).on('close', () => command.terminate())
+    closed = once(socket, 'close')
+    socket.send(JSON.stringify({ version }))
   })
   defer(t, () => server.close())
   await once(server, 'listening')
   const at = `127.0.0.1:${/** @type {import('node:net').AddressInfo} */ (server.address()).port}`
-  await (await connectKafka({ url: `ws://${at}/pipe/x` })).close()
-  version = 2
-  const refusal = { name: 'KafkaJSConnectionError', retriable: false, message: /older tabmq .*: reload the page/ }
-  await assert.rejects(connectKafka({ url: `ws://${at}/pipe/x` }), refusal)
-  await assert.rejects((await oneBroker(t)).attach(`ws://${at}/attach/x`), refusal)
+  const cluster = await oneBroker(t)
+  const dials = [
+    () => connectKafka({ url: `ws://${at}/pipe/x` }),
+    () => cluster.attach(`ws://${at}/attach/x`),
+    () => joinCluster(`http://${at}/?join=x`),
+  ]
 
-  // Up to 0.8.0, the hello of --ui has the version 1.
-  for (version of [1, '99.0.0']) {
-    const message = RegExp(`tabmq ${PACKAGE_VERSION}, and the command ${version === 1 ? '≤0.8.0' : version}: reload`)
-    await assert.rejects(joinCluster(`http://${at}/?join=x`), { ...refusal, message })
+  for (version of [undefined, 1, '99.0.0'])
+    for (const dial of dials) {
+      const release = typeof version === 'string' ? version : '≤0.9.0'
+      const message = RegExp(`tabmq ${PACKAGE_VERSION}, and the command ${release}: reload`)
+      await assert.rejects(dial(), { name: 'KafkaJSConnectionError', retriable: false, message })
+      assert.match(String((await closed)[1]), message)
+    }
+})
+
+test('attach and pipe print why a page has refused them', async (t) => {
+  const [broker] = await (await oneBroker(t)).listen()
+  for (const command of [await gateway(t, 'attach', '--port', '0'), await gateway(t, 'pipe', '--to', broker)]) {
+    const { socket } = await page(t, command.url())
+    socket.close(4008, 'the versions differ')
+    await until('it prints the reason', () => /: the versions differ/.test(command.printed.out + command.printed.err))
   }
 })
 

@@ -7,12 +7,10 @@ export { queuesOver, serveAttached } from './queue-tunnel.js'
 export {
   AHEAD_BYTES,
   COMMAND_ENDED,
-  COMMAND_IS_OLDER,
   MESSAGE_BYTES_MAX,
   REFUSED,
-  SUBPROTOCOL,
+  REFUSED_BY_PAGE,
   Tunnel,
-  VERSION,
   dial,
   relay,
   shortened,

@@ -9,18 +9,9 @@
 //
 // Text messages are JSON, and carry everything else that the two ends tell each other.
 //
-// The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one
-// in use in its first text, the hello. An end that names none speaks version 1. A page that joins a cluster also
-// exchanges the messages of tabs, so the hello of `--ui` has the package's version instead.
-import {
-  KafkaJSConnectionError,
-  PACKAGE_VERSION,
-  TabmqOptionError,
-  checkPorts,
-  coded,
-  codedOf,
-  releaseOf,
-} from '../base/index.js'
+// The command's first text, the hello, has the package's version. A page of another version closes the WebSocket, with
+// a reason that both ends show.
+import { KafkaJSConnectionError, PACKAGE_VERSION, TabmqOptionError, checkPorts, coded, codedOf } from '../base/index.js'
 import { webSocket } from '../platform/index.js'
 
 const HEAD_BYTES = 5
@@ -37,16 +28,16 @@ const WEBSOCKET_OPEN = 1
 /** The command closes a WebSocket with this code when it refuses what the page wants. */
 export const REFUSED = 1008
 /** The page's code for that: a browser throws for all codes but 1000, and 3000 to 4999. */
-const REFUSED_BY_PAGE = 4008
+export const REFUSED_BY_PAGE = 4008
 /** The code for a message of more than MESSAGE_BYTES_MAX. */
 const TOO_LARGE = 1009
-export const VERSION = 1
-export const SUBPROTOCOL = `tabmq.${VERSION}`
 export const COMMAND_ENDED = coded('commandEnded', 'npx tabmq has ended')
-export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page: update tabmq, and start it again'
-const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
-const versionsDiffer = (/** @type {unknown} */ version) =>
-  `this page has tabmq ${PACKAGE_VERSION}, and the command ${releaseOf(version)}: reload the page, or use one version`
+
+/** @param {unknown} version of the command. Up to 0.9.0, a hello may have a number or none. */
+function versionsDiffer(version) {
+  const release = typeof version === 'string' ? version : '≤0.9.0'
+  return `this page has tabmq ${PACKAGE_VERSION}, and the command ${release}: reload the page, or use one version`
+}
 
 /**
  * One connection inside a tunnel, with the part of a MessagePort's interface that its users need.
@@ -250,9 +241,7 @@ export async function dial(command, url, onMessage, onEnded) {
     const timer = setTimeout(() => socket.close(), ANSWER_WAIT_MS)
     /** @param {{ version?: unknown }} message */
     const onHello = (message) => {
-      const { version = 1 } = message
-      if (command === 'ui' && version !== PACKAGE_VERSION) return tunnel.close(versionsDiffer(version))
-      if (command !== 'ui' && version !== VERSION) return tunnel.close(PAGE_IS_OLDER)
+      if (message.version !== PACKAGE_VERSION) return tunnel.close(versionsDiffer(message.version))
       clearTimeout(timer)
       isOpen = true
       resolve({
@@ -291,7 +280,7 @@ export async function dial(command, url, onMessage, onEnded) {
  */
 function socketOf(Socket, command, url) {
   try {
-    return new Socket(url, [SUBPROTOCOL])
+    return new Socket(url)
   } catch (cause) {
     throw new KafkaJSConnectionError(`${cause.message} (${COMMANDS[command]})`, { retriable: false, cause })
   }

@@ -1,8 +1,6 @@
 // `npx tabmq` for RabbitMQ's clients: its ports, --definitions, --journal, and attach.
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { test } from 'node:test'
-import WebSocket from 'ws'
 import { freePorts, gateway, open, tabmq, until } from '../../../support/node.mjs'
 import { HUNG_UP } from '../../../support/amqp.mjs'
 import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from '../../../support/queue-ports.mjs'
@@ -158,16 +156,4 @@ test('attach leads both ports to the queues of one page after another', async (t
   await assert.rejects(client(t, amqpUrl), HUNG_UP)
   await cluster.attach(url())
   assert.equal((await (await client(t, amqpUrl)).channel.checkQueue('orders')).messageCount, 1)
-})
-
-test('attach says that a page without queues is older, and stays attached to it', async (t) => {
-  const { url, printed } = await gateway(t, 'attach', '--port', '0', '--amqp-port', '0')
-  const page = new WebSocket(String(url()), 'tabmq.1')
-  const { version, queues } = JSON.parse(String((await once(page, 'message'))[0]))
-  assert.equal(version, 1)
-  page.send(JSON.stringify({ type: 'ready' }))
-  await until('the command warns', () => printed.err.includes('this page has an older tabmq, without queues'))
-  await assert.rejects(client(t, queues.amqpUrl), HUNG_UP)
-  assert.equal(page.readyState, WebSocket.OPEN)
-  page.close()
 })

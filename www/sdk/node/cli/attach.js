@@ -3,8 +3,8 @@
 // connections. So this process knows nothing of Kafka but the lengths of frames.
 //
 // The ports for queues are open from the start, and lead to the queue server of whichever page is attached.
-import { addressOf } from '../../base/index.js'
-import { Tunnel, VERSION, queuesOver } from '../../net/index.js'
+import { PACKAGE_VERSION, addressOf } from '../../base/index.js'
+import { Tunnel, queuesOver } from '../../net/index.js'
 import { helpOf, refuse } from '../../tools/index.js'
 import { flagOf, portOf, queuePortsOf, read } from './arguments.js'
 import { endWhenAsked } from './exit.js'
@@ -196,12 +196,10 @@ function serve(socket, host, firstPort, queues) {
     console.log('\na page has joined')
     const addresses = [...brokerPorts].map(([broker, { port }]) => ({ broker, address: addressOf(host, port) }))
     for (const { broker, address } of addresses) console.log(`broker ${broker} is at ${address}`)
-    if (queues.urls && server) printQueueUrls(queues.urls)
-    else if (queues.urls)
-      console.error("tabmq: the queues' clients are refused: this page has an older tabmq, without queues. Update it")
+    if (queues.urls) printQueueUrls(queues.urls)
     console.log(`ready
 
-${queues.urls && server ? queueHint(queues.urls) : ''}${roundTripHint(addresses[0]?.address, 'greetings')}`)
+${queues.urls ? queueHint(queues.urls) : ''}${roundTripHint(addresses[0]?.address, 'greetings')}`)
   }
 
   socket.on('close', () => {
@@ -209,5 +207,11 @@ ${queues.urls && server ? queueHint(queues.urls) : ''}${roundTripHint(addresses[
     tunnel.ended()
     for (const brokerPort of brokerPorts.values()) brokerPort.shut()
   })
-  tunnel.say({ type: 'hello', version: VERSION, host, port: firstPort, ...(queues.urls && { queues: queues.urls }) })
+  tunnel.say({
+    type: 'hello',
+    version: PACKAGE_VERSION,
+    host,
+    port: firstPort,
+    ...(queues.urls && { queues: queues.urls }),
+  })
 }

@@ -2,9 +2,9 @@
 // this process opens a TCP connection, and passes the bytes on.
 import { connectKafka } from '../../index.js'
 import { BrokerWatchHost, SaslLoginHost } from '../../tabmq.js'
-import { PORT_MAX, addressOf, placeAt } from '../../base/index.js'
+import { PACKAGE_VERSION, PORT_MAX, addressOf, placeAt, printable } from '../../base/index.js'
 import { openModule } from '../../platform/index.js'
-import { AHEAD_BYTES, Tunnel, VERSION } from '../../net/index.js'
+import { AHEAD_BYTES, REFUSED_BY_PAGE, Tunnel } from '../../net/index.js'
 import { credentialsOf, loggingIn } from '../../sasl/index.js'
 import { helpOf, refuse, wrong } from '../../tools/index.js'
 import { portOf, read } from './arguments.js'
@@ -165,11 +165,14 @@ class Pipes {
         tunnel.say({ type: 'told', id, reason, isLoginRefused }),
       )
     })
-    socket.on('close', () => tunnel.ended())
+    socket.on('close', (code, reason) => {
+      if (code === REFUSED_BY_PAGE) console.error(`tabmq: a page has left: ${printable(String(reason))}`)
+      tunnel.ended()
+    })
     // The page also gets the brokers that the cluster has named, because the --to addresses may be down by now.
     tunnel.say({
       type: 'hello',
-      version: VERSION,
+      version: PACKAGE_VERSION,
       brokers: [...new Set([...this.#cluster.servers, ...this.#allowed.named])],
     })
   }

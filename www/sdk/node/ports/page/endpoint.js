@@ -4,7 +4,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { TabmqListenError, inUrl } from '../../../base/index.js'
-import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../../../net/index.js'
+import { MESSAGE_BYTES_MAX, REFUSED, shortened } from '../../../net/index.js'
 import { listenBeside } from '../bind.js'
 import { EVERYWHERE, admitsHost, admitsOrigin, nameIn, originOf } from '../hosts.js'
 
@@ -18,12 +18,7 @@ export const PAGES_MAX = 100
 const SOCKETS_MAX = 1000
 
 /** The options of a WebSocket server for pages. */
-export const PAGE_SOCKETS = {
-  maxPayload: MESSAGE_BYTES_MAX,
-  closeTimeout: CLOSE_WAIT_MS,
-  // Unless one of its subprotocols is chosen, a browser ends the connection before it gets the reason for a refusal.
-  handleProtocols: (/** @type {Set<string>} */ offered) => (offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0]),
-}
+export const PAGE_SOCKETS = { maxPayload: MESSAGE_BYTES_MAX, closeTimeout: CLOSE_WAIT_MS }
 
 /** The server that checks the token and the origin of a page, and accepts its WebSocket. */
 export class PageEndpoint {
@@ -101,7 +96,7 @@ export class PageEndpoint {
       this.#server.handleUpgrade(request, stream, head, (socket) => {
         // An error needs no handling, because a `close` event follows it.
         socket.on('error', () => {})
-        const sentence = this.#objectionToHost(request.headers.host) ?? this.#objection(request, socket.protocol)
+        const sentence = this.#objectionToHost(request.headers.host) ?? this.#objection(request)
         if (sentence === null) return this.#admit(socket)
         this.#onRefused(sentence)
         socket.close(REFUSED, shortened(sentence))
@@ -140,9 +135,8 @@ export class PageEndpoint {
   /**
    * Why a page may not join; null if it may.
    * @param {import('node:http').IncomingMessage} request
-   * @param {string} protocol '' for a page that names no version
    */
-  #objection({ headers: { host, origin }, url = '' }, protocol) {
+  #objection({ headers: { host, origin }, url = '' }) {
     // Programs other than browsers send no origin, and a page that this server has served has the origin `http://HOST`.
     if (origin !== undefined && origin !== `http://${host}` && !admitsOrigin(origin, this.#origins))
       return this.#command === 'ui'
@@ -152,7 +146,6 @@ export class PageEndpoint {
     const wanted = Buffer.from(`/${this.#command}/${this.#token}`)
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted))
       return 'this address has been used or is too old: enter the last one that was printed'
-    if (protocol && protocol !== SUBPROTOCOL) return COMMAND_IS_OLDER
     return this.#pageCount >= PAGES_MAX ? `${PAGES_MAX} pages are connected already` : null
   }
 
