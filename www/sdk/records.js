@@ -1,4 +1,5 @@
-// The file format for records, for the page (www/js).
+// For the page (www/js): the file format for records, and the breaks that it takes while it reads them.
+export { breakIfDue } from './base/index.js'
 export {
   MARKERS,
   dataIn,

@@ -2,7 +2,6 @@
 // In both directions an ArrayBuffer has data, a number says how many more bytes the sender has read, and `null` ends
 // the stream. client-ports.js is the server's end.
 import { inNextTask, postBytes, staggered } from '../base/index.js'
-import { breakIfDue } from './time-slice.js'
 
 /** A sender waits while so many of its bytes are not reported as read. */
 const WINDOW_BYTES = 1 << 20
@@ -35,7 +34,7 @@ export class PortStream {
   waitingBytes = 0
 
   /** Await it before each start of a handler of this stream's messages. */
-  nextStart = staggered(breakIfDue, (isBusy) => {
+  nextStart = staggered((isBusy) => {
     this.#startsInRow = isBusy ? this.#startsInRow + 1 : 0
     if (!isBusy && this.waitingBytes > 0) this.flush()
   })

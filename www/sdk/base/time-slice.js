@@ -1,10 +1,12 @@
-// Lets the thread draw, run timers and receive messages between handlers. A handler that awaits nothing continues in a
-// microtask, so a backlog would otherwise be one long task, and even the client's heartbeats would stop.
+// Lets the thread draw, run timers and receive messages during long work. A step that awaits nothing continues in a
+// microtask, so a backlog would otherwise be one long task, and even a client's heartbeats would stop.
 //
 // A slice ends with a message instead of a timer, because browsers slow down the timers of a hidden tab, and tests
 // replace them.
+import { unfaked } from '../clocks/index.js'
+import { inNextTask } from './next-task.js'
 
-/** How long handlers may be started without yielding to the event loop, in ms. */
+/** How long steps may be started without yielding to the event loop, in ms. */
 const SLICE_MS = 12
 /**
  * The microtasks between two starts. An async handler may do its work after a few awaits, and the clock must show that
@@ -12,55 +14,67 @@ const SLICE_MS = 12
  */
 const MICROTASKS_BETWEEN = 16
 
-/**
- * Call it before each step of long work. It returns a promise to await if the work should first yield to the event
- * loop. `now` is the time by `performance.now()`, if the caller has just read it.
- * @typedef {(now?: number) => Promise<void> | null} BreakIfDue
- */
+/** In Node, `inNextTask` creates a channel for each task, which would slow down each round trip. */
+const hasImmediate = globalThis.process?.versions?.node && typeof setImmediate === 'function'
+const nextTask = hasImmediate ? unfaked({ setImmediate }, 'setImmediate') : inNextTask
 
 /**
- * Creates a time slice, which all callers of the result share.
- * @param {(work: () => void) => void} nextTask
- * @returns {BreakIfDue}
+ * Returns a function that tells whether the slice is used up. A slice lasts from the first question to the next task.
+ * @param {() => void} [onEnd] is called in that task
  */
-export function timeSlice(nextTask) {
-  /**
-   * The time at which the current slice began; null between slices.
-   * @type {number | null}
-   */
+export function timeSlice(onEnd) {
+  /** @type {number | null} */
   let began = null
 
-  /**
-   * The callers that wait for a slice, in order. Each gets a task of its own.
-   * @type {(() => void)[]}
-   */
-  const waiting = []
-
-  /** @param {number} now */
-  function beginSlice(now) {
-    nextTask(() => {
-      const wake = waiting.shift()
-      began = wake ? beginSlice(performance.now()) : null
-      wake?.()
-    })
-    return now
-  }
-
   return (now = performance.now()) => {
-    began ??= beginSlice(now)
-    if (now - began < SLICE_MS) return null
-    return new Promise((resolve) => waiting.push(resolve))
+    if (began === null) {
+      began = now
+      nextTask(() => {
+        began = null
+        onEnd?.()
+      })
+    }
+    return now - began >= SLICE_MS
   }
+}
+
+/**
+ * The callers that wait for a slice, in order. Each gets a task of its own.
+ * @type {(() => void)[]}
+ */
+const waiting = []
+
+const isUsedUp = timeSlice(() => {
+  const wake = waiting.shift()
+  // The question begins the caller's slice.
+  if (wake) isUsedUp()
+  wake?.()
+})
+
+/**
+ * Call it before each step of long work. It returns a promise to await if the work should first yield to the event
+ * loop. All callers share one slice.
+ * @param {number} [now] the time by `performance.now()`, if the caller has just read it
+ * @returns {Promise<void> | null}
+ */
+export const breakIfDue = (now) => (isUsedUp(now) ? new Promise((resolve) => waiting.push(resolve)) : null)
+
+/**
+ * Returns a function to await between the steps of work that a signal can end.
+ * @param {AbortSignal} [signal]
+ */
+export const breaks = (signal) => async () => {
+  await breakIfDue()
+  signal?.throwIfAborted()
 }
 
 /**
  * For handlers that don't wait for each other. Returns a function to await before each start. Its promises resolve one
  * by one, in order, and with breaks.
- * @param {BreakIfDue} breakIfDue
  * @param {(isBusy: boolean) => void} [setBusy] gets true before each start, and false when the task has no further
  *   start
  */
-export function staggered(breakIfDue, setBusy) {
+export function staggered(setBusy) {
   let previous = Promise.resolve()
   let pending = 0
 

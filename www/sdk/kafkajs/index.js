@@ -1,7 +1,7 @@
 // `tabmq/kafkajs/shims`: the parts of Node that kafkajs uses. plugin.js gives them only to kafkajs's files.
 import { Buffer } from 'buffer'
 import EventEmitter from 'events'
-import { assert, breakIfDue, util } from '../amqp/shims/small.js'
+import { assert, util } from '../amqp/shims/small.js'
 import { staggered } from '../base/index.js'
 
 export { Buffer }
@@ -36,7 +36,7 @@ export const globals = {
   Buffer,
   global: globalThis,
   process: { env: {}, hrtime },
-  tabmqNextStart: staggered(breakIfDue),
+  tabmqNextStart: staggered(),
 }
 
 export const modules = {

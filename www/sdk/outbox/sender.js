@@ -1,5 +1,5 @@
 // Calls the program's `send` function for the records that are due, and acts on its results.
-import { KafkaJSError, KafkaJSTimeout, TabmqOptionError, isRejection } from '../base/index.js'
+import { KafkaJSError, KafkaJSTimeout, TabmqOptionError, isRejection, timeSlice } from '../base/index.js'
 import { Network, isOffline, judge } from '../delivery/index.js'
 import { asking, nextTask, sleep } from '../platform/index.js'
 import { nameOf } from './letters.js'
@@ -7,8 +7,6 @@ import { Mixer } from './mixer.js'
 import { copyOf } from './records.js'
 import { Scheduler } from './scheduler.js'
 
-/** After calling `send` for this many ms, the outbox lets the page's other tasks run. */
-const TIME_SLICE_MS = 20
 /** How long a stop waits for running requests, in ms. It can't wait for their end, because one may await the stop. */
 const STOP_MS = 2000
 /** A request that takes this many ms to fail has held up the other keys, just like one that times out. */
@@ -51,8 +49,8 @@ export class Sender {
   /** @type {WeakMap<Undelivered, Mixer>} */
   #mixers = new WeakMap()
   #isDispatchDue = false
-  /** @type {number | undefined} */
-  #sliceEnd
+  /** A late request is given back instead of waiting, so in the shared slice a busy consumer would starve it. */
+  #isSliceUsedUp = timeSlice()
   /** @type {Set<Promise<void>>} */
   #sending = new Set()
   /** @type {Set<AbortController>} */
@@ -130,13 +128,6 @@ export class Sender {
     }
   }
 
-  /** False once the calls of `send` have used up this task's time. */
-  #hasTime() {
-    if (this.#sliceEnd === undefined) nextTask(() => (this.#sliceEnd = undefined))
-    this.#sliceEnd ??= performance.now() + TIME_SLICE_MS
-    return performance.now() <= this.#sliceEnd
-  }
-
   /**
    * Undefined without `mixKeys`.
    * @param {Undelivered} undelivered
@@ -160,7 +151,7 @@ export class Sender {
     const check = () => (letters.length > 0 ? this.#mayResend(undelivered, shares, letters) : confirmed)
     // Otherwise the records are due again, if they still exist.
     const maySend = await asking(check, signal).catch(() => false)
-    if (!maySend || signal.aborted || hold.current || !this.#hasTime()) return
+    if (!maySend || signal.aborted || hold.current || this.#isSliceUsedUp()) return
 
     const wakes = this.#wakes
     const wasOffline = this.#network.track()

@@ -3,7 +3,7 @@
 //
 // The records of a partition always keep the order of their offsets. Between partitions the timestamp decides, then the
 // partition's number. That order is exact if timestamps never fall within a partition. Runs without a browser.
-import { pauseIfDue } from './time-slice.js'
+import { breakIfDue } from '../../../sdk/records.js'
 
 /**
  * @typedef {{ partition: number, from: number, to: number }} Range The offsets from `from` up to, but without, `to`.
@@ -241,7 +241,7 @@ export class Merger {
           const kept = keep(row)
           const item = kept instanceof Promise ? await kept : kept
           if (item !== null) entries.push({ time, partition, item })
-          const pause = pauseIfDue()
+          const pause = breakIfDue()
           if (pause) await pause
         }
         from = piece.to

@@ -1,8 +1,8 @@
 // Reads all records of a topic once, in the order that merge.js describes, for a search or a file. Each partition is
 // read ahead in large pieces, and only what the caller keeps of them waits for its turn. Runs without a browser.
+import { breakIfDue } from '../../../sdk/records.js'
 import { Cursor } from './cursor.js'
 import { PARALLEL, sizeOf } from './merge.js'
-import { pauseIfDue } from './time-slice.js'
 
 /** The most runs of a partition that are being read or wait for their turn. */
 const RUNS_AHEAD = 2
@@ -110,7 +110,7 @@ export async function* scan(log, ranges, { newestFirst, keep, progress, signal }
       const item = kept instanceof Promise ? await kept : kept
       const rest = newestFirst ? at + 1 : rows.length - at
       if (item !== null) entries.push({ time, partition: row.partition, item, rest })
-      const pause = pauseIfDue()
+      const pause = breakIfDue()
       if (pause) await pause.then(() => signal?.throwIfAborted())
     }
     if (newestFirst) return { entries: entries.reverse(), time: rows[0]?.timestamp ?? Infinity }

@@ -1,8 +1,6 @@
 // The parts of Node's assert, querystring, url, util and timers that amqplib uses.
 import { inNextTask, tagOf } from '../../base/index.js'
 
-export { breakIfDue } from '../time-slice.js'
-
 /**
  * @param {unknown} condition
  * @param {string} [message]

@@ -1,5 +1,4 @@
-// The parts that all Kafka clients share: events, the logger, retries, time slices, and the packing of records for the
-// wasm.
+// The parts that all Kafka clients share: events, the logger, retries, and the packing of records for the wasm.
 export { ClientEvents, eventNames } from './client-events.js'
 export { DeliveredOffsets, topicReplaced } from './delivered-offsets.js'
 export { NETWORK_OPTIONS, allBecause, warningsFor } from './ignored-options.js'
@@ -8,4 +7,3 @@ export { Calls, choosePartitions, unpack } from './packed.js'
 export { Lease } from './pool.js'
 export { Backoff, isRecoverable, ratio, retryOptions } from './retry.js'
 export { blameStorage } from './storage-problem.js'
-export { breakIfDue } from './time-slice.js'

@@ -4,10 +4,9 @@
 // - The committed offset never moves beyond a record that the program has not finished. Such records are delivered
 //   again, to this member or another.
 // - Partitions take turns (turn.js). The Rust consumer chooses the next one, and keeps the records that are given back.
-// - The loop yields to the event loop between handlers (common/time-slice.js).
-import { KafkaJSProtocolError } from '../../base/index.js'
+// - The loop yields to the event loop between handlers (base/time-slice.js).
+import { KafkaJSProtocolError, breakIfDue } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
-import { breakIfDue } from '../common/index.js'
 import { batchEvent, handlerBatch } from './batch-payloads.js'
 import { byTopic } from './commits.js'
 import { decoded } from './decoding.js'

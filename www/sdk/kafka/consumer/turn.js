@@ -2,7 +2,7 @@
 //
 // After 100 ms, or before a retry, the rest of the batch is given back. The Rust consumer keeps those records, so they
 // need no second fetch.
-import { breakIfDue } from '../common/index.js'
+import { breakIfDue } from '../../base/index.js'
 
 /** How long a turn lasts, in ms. Then the rest of its batch is given back, so that no other partition waits long. */
 const TURN_MS = 100

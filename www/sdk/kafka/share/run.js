@@ -7,6 +7,7 @@ import {
   KafkaJSNonRetriableError,
   RejectError,
   TabmqOptionError,
+  breakIfDue,
   coded,
   groupError,
   messageOf,
@@ -15,7 +16,7 @@ import {
   typed,
 } from '../../base/index.js'
 import { asking, endWith, whileOpen, within } from '../../platform/index.js'
-import { breakIfDue, unpack } from '../common/index.js'
+import { unpack } from '../common/index.js'
 import { SHARE_EVENTS as EVENTS, decoded, startedLate, stoppedEarly } from '../consumer/index.js'
 import { AcceptBatcher } from './accepts.js'
 import { ShareFailures } from './failures.js'
@@ -187,7 +188,7 @@ export class ShareRun {
       this.#wake()
     }
 
-    const nextStart = staggered(breakIfDue)
+    const nextStart = staggered()
     const work = () => this.#parts.handlers.marked(() => this.#work())(undefined)
 
     // Retries begin only during a poll, so that they can't keep new records out.

@@ -1,7 +1,6 @@
 // Reads one topic into rows. A topic that is deleted and created again, or gets more partitions, needs another reader.
-import { messageOf } from '../../base/index.js'
+import { breakIfDue, messageOf } from '../../base/index.js'
 import { closingForMany, sleep } from '../../platform/index.js'
-import { breakIfDue } from '../common/index.js'
 import { Consumer } from '../consumer/index.js'
 import { partitionOfKey } from '../producer/index.js'
 import { rowDecoder, rowKeyOf } from './encoding.js'
