@@ -121,6 +121,7 @@ export {
 export { postBytes } from './post-bytes.js'
 export { unproxied } from './proxies.js'
 export { recordTraffic, recordersOf } from './recorders.js'
+export { jittered, retryDelay } from './retry-delay.js'
 export { pointToSalvage } from './salvage-hint.js'
 export { checkPorts, inMicrotask, inNextTask, onPortsLost } from './next-task.js'
 export { setTimeLimit } from './time-limit.js'

@@ -1,5 +1,5 @@
 // Runs a handler for the jobs that the queue server delivers, and decides what a failure means.
-import { DAY_MS, tagOf } from '../base/index.js'
+import { DAY_MS, retryDelay, tagOf } from '../base/index.js'
 import { Network, isOffline } from '../delivery/index.js'
 import { Handlers } from '../kafka/index.js'
 import { LostFileError } from '../platform/index.js'
@@ -403,7 +403,7 @@ export class JobWorker {
       note = { ...note, attempts: attempts - 1 }
       if (isOffline()) this.#offlineWaits.failed(attempt.added)
     } else if (mayRetry && attempts < options.attempts)
-      delay = Math.max(Math.min(options.backoff * 2 ** Math.min(attempts - 1, 32), DAY_MS), waitMs)
+      delay = Math.max(retryDelay(attempts - 1, options.backoff, DAY_MS), waitMs)
 
     const reply = await this.#tryCall({
       op: 'fail',

@@ -1,7 +1,7 @@
 // Frees the space of the records that the server has accepted. It deletes them, unless a table or another reader needs
 // them. In a table's topic it deletes nothing, but raises the limit below which the brokers may compact. That limit
 // also tells where to go on if the outbox's commits are lost.
-import { COMPACTION_LIMIT, ConfigResourceTypes } from '../base/index.js'
+import { COMPACTION_LIMIT, ConfigResourceTypes, retryDelay } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { hasRows, topicConfigs } from '../kafka/index.js'
 import { limitOf } from './compaction-limit.js'
@@ -46,7 +46,7 @@ export class Cleaner {
   #restMs = 0
   /** The time from which the limit may be set again, by `performance.now()`. */
   #limitAt = 0
-  #limitPauseMs = LIMIT_PAUSE_MS
+  #limitsSet = 0
 
   /** @param {Parts} parts */
   constructor(parts) {
@@ -86,12 +86,12 @@ export class Cleaner {
 
   async #run() {
     const { signal } = this.#parts
-    let pauseMs = PAUSE_MS
+    let retries = 0
     do {
-      await sleep(Math.max(pauseMs, this.#restMs), signal)
+      await sleep(Math.max(retryDelay(retries, PAUSE_MS, PAUSE_MAX_MS), this.#restMs), signal)
       if (signal.aborted) break
       const began = performance.now()
-      pauseMs = (await this.#round()) ? PAUSE_MS : Math.min(2 * pauseMs, PAUSE_MAX_MS)
+      retries = (await this.#round()) ? 0 : retries + 1
       this.#restMs = Math.min(REST_FACTOR * (performance.now() - began), REST_MAX_MS)
     } while (this.#due.length > 0)
     this.#running = undefined
@@ -133,8 +133,7 @@ export class Cleaner {
 
     const configEntries = [{ name: COMPACTION_LIMIT, value }]
     await admin.alterConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: topic, configEntries }] })
-    this.#limitAt = performance.now() + this.#limitPauseMs
-    this.#limitPauseMs = Math.min(2 * this.#limitPauseMs, LIMIT_PAUSE_MAX_MS)
+    this.#limitAt = performance.now() + retryDelay(this.#limitsSet++, LIMIT_PAUSE_MS, LIMIT_PAUSE_MAX_MS)
     return true
   }
 }

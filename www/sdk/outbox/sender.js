@@ -1,5 +1,13 @@
 // Calls the program's `send` function for the records that are due, and acts on its results.
-import { KafkaJSError, KafkaJSTimeout, TabmqOptionError, isRejection, timeSlice } from '../base/index.js'
+import {
+  KafkaJSError,
+  KafkaJSTimeout,
+  TabmqOptionError,
+  isRejection,
+  jittered,
+  retryDelay,
+  timeSlice,
+} from '../base/index.js'
 import { Network, isOffline, judge } from '../delivery/index.js'
 import { asking, nextTask, sleep } from '../platform/index.js'
 import { nameOf } from './letters.js'
@@ -325,7 +333,6 @@ export class Sender {
    */
   #backoffMs(tries) {
     const { initialRetryTime, maxRetryTime, multiplier, factor } = this.#parts.options.retry
-    const pause = Math.min(initialRetryTime * multiplier ** (tries - 1), maxRetryTime)
-    return pause * (1 + factor * (2 * Math.random() - 1))
+    return jittered(retryDelay(tries - 1, initialRetryTime, maxRetryTime, multiplier), factor)
   }
 }

@@ -8,7 +8,7 @@
 // The registry has no consumer, because that would keep the brokers and Node awake. A known id is answered from memory
 // for one second after the last read. A burst of changes is decided on a copy of the state, called a draft, and
 // committed together.
-import { SCHEMAS_TOPIC } from '../base/index.js'
+import { SCHEMAS_TOPIC, retryDelay } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Replica } from './replica.js'
 import { checkCompacted, createTopic, findTopic } from './topic.js'
@@ -280,7 +280,7 @@ export class Store {
    * @returns {Promise<T>}
    */
   async #retry(attempts, step) {
-    for (let pause = 0; ; pause = Math.min(2 * pause || PAUSE_MS, PAUSE_MS_MAX)) {
+    for (let retries = 0; ; retries++) {
       attempts.signal.throwIfAborted()
       const interruptions = this.#interruptions
       try {
@@ -290,7 +290,7 @@ export class Store {
         if (!error.retriable && !FENCED.test(error.type) && interruptions === this.#interruptions) throw error
         attempts.lastError = error
       }
-      if (pause) await sleep(pause * Math.random(), attempts.signal)
+      if (retries > 0) await sleep(retryDelay(retries - 1, PAUSE_MS, PAUSE_MS_MAX) * Math.random(), attempts.signal)
     }
   }
 }

@@ -1,5 +1,5 @@
 // kafkajs's `retry` options: exponential backoff with jitter and a limit.
-import { DAY_MS, by, check, func, whole } from '../../base/index.js'
+import { DAY_MS, by, check, func, jittered, retryDelay, whole } from '../../base/index.js'
 
 const UNRECOVERABLE = ['RangeError', 'ReferenceError', 'SyntaxError', 'TypeError']
 
@@ -49,7 +49,7 @@ export class Backoff {
   }
 
   #around(/** @type {number} */ ms) {
-    return Math.ceil(ms * (1 + this.#options.factor * (2 * Math.random() - 1)))
+    return Math.ceil(jittered(ms, this.#options.factor))
   }
 
   /** The time until the next attempt in ms. The first call returns the first pause. */
@@ -64,6 +64,7 @@ export class Backoff {
   /** Notes that another attempt begins after `pause`. */
   next() {
     this.count++
-    this.#pause = Math.min(this.#around(this.#pause) * this.#options.multiplier, this.#options.maxRetryTime)
+    // As in kafkajs, each pause grows from the previous one, with its jitter.
+    this.#pause = retryDelay(1, this.#around(this.#pause), this.#options.maxRetryTime, this.#options.multiplier)
   }
 }

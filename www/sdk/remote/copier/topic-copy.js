@@ -1,5 +1,5 @@
 // The copy of one topic in a migration: its plan, its run, the translation of its offsets, and its verification.
-import { KafkaJSNonRetriableError } from '../../base/index.js'
+import { KafkaJSNonRetriableError, retryDelay } from '../../base/index.js'
 import { sleep } from '../../platform/index.js'
 import { STALL_TIMEOUT_MS } from './chunks.js'
 import { PartitionCopy } from './partition-copy.js'
@@ -255,6 +255,7 @@ export class TopicCopy {
   async #write(copy, options) {
     let lastOffset = copy.position.target
     let lastProgressAt = performance.now()
+    let retries = 0
     for (let isFirst = true; ; isFirst = false) {
       /** @type {Error & { type?: string } | undefined} */
       let failure
@@ -270,6 +271,7 @@ export class TopicCopy {
       if (copy.position.target > lastOffset) {
         lastOffset = copy.position.target
         lastProgressAt = performance.now()
+        retries = 0
       }
       const waitedMs = performance.now() - lastProgressAt
       if (waitedMs > UNKNOWN_MS && failure?.type === 'UNKNOWN_TOPIC_OR_PARTITION') {
@@ -281,7 +283,7 @@ export class TopicCopy {
           failure ?? new KafkaJSNonRetriableError(`The target does not keep the offsets of the records in ${copy.name}`)
         )
 
-      await sleep(Math.min(PAUSE_MAX_MS, PAUSE_MS + waitedMs / 2), this.#clients.signal)
+      await sleep(retryDelay(retries++, PAUSE_MS, PAUSE_MAX_MS, 1.5), this.#clients.signal)
       this.#clients.signal.throwIfAborted()
       options.failed.throwIfAborted()
     }
