@@ -171,6 +171,8 @@ export default [
       ],
     },
   },
+  // Only Node's code may have newer syntax, such as `using`.
+  { files: ['www/sdk/node/**'], languageOptions: { ecmaVersion: 2026 } },
   { files: ['examples/jest/**'], languageOptions: { globals: globals.jest } },
   {
     files: ['www/js/views/**', 'www/js/shell/**'],

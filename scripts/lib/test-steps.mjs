@@ -106,6 +106,7 @@ export const STEPS = {
     for (const name of readdirSync(join(ROOT, 'tests/package/types')))
       if (name.startsWith('tsconfig')) projects.push(`tests/package/types/${name}`)
     for (const project of projects) await node('node_modules/typescript/bin/tsc', '--project', project)
+    await node('scripts/browser-types.mjs')
   },
   async python() {
     const linter = await ruff().catch((error) => say(error.message))
