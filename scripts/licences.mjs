@@ -54,13 +54,10 @@ function textOf({ licence, folder, source }) {
  * @param {Parameters<typeof textOf>[0][]} packages
  */
 function write(path, packages) {
-  /** @type {Map<string, string[]>} */
-  const named = new Map()
-  for (const each of packages.sort((a, b) => a.name.localeCompare(b.name))) {
-    const text = textOf(each)
-    named.set(text, [...(named.get(text) ?? []), each.name])
-  }
-  const parts = [...named].map(([text, names]) => `${'='.repeat(80)}\n${names.join(', ')}\n\n${text}\n`)
+  packages.sort((a, b) => a.name.localeCompare(b.name))
+  const parts = [...Map.groupBy(packages, (each) => textOf(each))].map(
+    ([text, group]) => `${'='.repeat(80)}\n${group.map(({ name }) => name).join(', ')}\n\n${text}\n`,
+  )
   writeFileSync(path, parts.join('\n'))
 }
 

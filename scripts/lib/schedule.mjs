@@ -109,7 +109,7 @@ export const rowsOf = ({ exceptions, tier }) => [...exceptions, { tier, words: '
 export function patternOf(file, tiers) {
   let pattern = '(?!)'
   for (const { tier, words } of rowsOf(file).reverse()) {
-    const has = `.*${words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}`
+    const has = `.*${RegExp.escape(words)}`
     pattern = tiers.includes(tier) ? `(?:${has}|${pattern})` : `(?!${has})${pattern}`
   }
   // Node runs all tests if the pattern matches their root, whose name is <root> or empty.

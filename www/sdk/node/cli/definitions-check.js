@@ -17,31 +17,27 @@ import { hasJournal, load } from './queues.js'
 export async function checkDefinitions(cluster, files, { snapshot, topics, rabbitmqVersion }) {
   if (files.every(({ ignore }) => ignore)) return
   const { openQueues } = await importAmqp()
-  const trial = await createCluster({ profile: 'test', rabbitmqVersion })
-  try {
-    const { isSeparate, hasOpenJms } = Object(cluster)[QUEUE_LINK]
-    Object.assign(Object(trial)[QUEUE_LINK], { isSeparate, hasOpenJms, isQuiet: true })
-    const isStored = await hasJournal(cluster)
-    const loadsQueues = !isStored && snapshot?.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
-    if (loadsQueues && !(await snapshot?.restore(trial).catch(() => undefined))) return
+  await using trial = await createCluster({ profile: 'test', rabbitmqVersion })
+  const { isSeparate, hasOpenJms } = Object(cluster)[QUEUE_LINK]
+  Object.assign(Object(trial)[QUEUE_LINK], { isSeparate, hasOpenJms, isQuiet: true })
+  const isStored = await hasJournal(cluster)
+  const loadsQueues = !isStored && snapshot?.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
+  if (loadsQueues && !(await snapshot?.restore(trial).catch(() => undefined))) return
 
-    // A topic can be a stream's, so the trial needs those that the files may name.
-    const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
-    const names = await admin.listTopics().finally(() => admin.disconnect())
-    for (const { topic } of [...topics, ...(snapshot?.topics ?? [])]) names.push(topic)
-    const named = [...new Set(names)].filter((name) => files.some(({ text }) => text.includes(`"${name}"`)))
-    await trial
-      .kafka()
-      .admin()
-      .createTopics({ topics: named.map((topic) => ({ topic })) })
+  // A topic can be a stream's, so the trial needs those that the files may name.
+  const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
+  const names = await admin.listTopics().finally(() => admin.disconnect())
+  for (const { topic } of [...topics, ...(snapshot?.topics ?? [])]) names.push(topic)
+  const named = [...new Set(names)].filter((name) => files.some(({ text }) => text.includes(`"${name}"`)))
+  await trial
+    .kafka()
+    .admin()
+    .createTopics({ topics: named.map((topic) => ({ topic })) })
 
-    const queues = await openQueues(trial)
-    if (isStored) {
-      const { body } = await (await openQueues(cluster)).request({ method: 'GET', path: '/api/definitions' })
-      if ((await queues.request({ method: 'POST', path: '/api/definitions', body })).status >= 300) return
-    }
-    for (const file of files) await load(queues, { ...file, ignore: file.ignore && (() => {}) })
-  } finally {
-    await trial.close()
+  const queues = await openQueues(trial)
+  if (isStored) {
+    const { body } = await (await openQueues(cluster)).request({ method: 'GET', path: '/api/definitions' })
+    if ((await queues.request({ method: 'POST', path: '/api/definitions', body })).status >= 300) return
   }
+  for (const file of files) await load(queues, { ...file, ignore: file.ignore && (() => {}) })
 }

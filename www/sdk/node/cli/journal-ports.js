@@ -35,9 +35,9 @@ export class JournalPorts {
 
   /**
    * Lets the clients in that have waited for the server.
-   * @type {(server: QueueServer) => void}
+   * @type {PromiseWithResolvers<QueueServer> | undefined}
    */
-  #resolveServer = () => {}
+  #served
 
   /**
    * The last call. The next one waits for it.
@@ -83,9 +83,8 @@ export class JournalPorts {
   open() {
     return this.#serialized(async () => {
       if (!this.#openPorts) {
-        /** @type {Promise<QueueServer>} */
-        const served = new Promise((resolve) => (this.#resolveServer = resolve))
-        this.#openPorts = await openWhenFree(deferredServer(served), this.#options, () => false)
+        this.#served = Promise.withResolvers()
+        this.#openPorts = await openWhenFree(deferredServer(this.#served.promise), this.#options, () => false)
       }
       const ports = Object.values(this.#openPorts.urls).map((url) => /:(\d+)(\/ws)?$/.exec(url)?.[1])
       return `${hostname()} (${ports.length > 1 ? 'ports' : 'port'} ${ports.join(', ')})`
@@ -94,14 +93,14 @@ export class JournalPorts {
 
   /** @param {QueueServer} server */
   serve(server) {
-    this.#resolveServer(server)
+    this.#served?.resolve(server)
   }
 
   close() {
     return this.#serialized(async () => {
       const open = this.#openPorts
       this.#openPorts = undefined
-      this.#resolveServer(NO_SERVER)
+      this.#served?.resolve(NO_SERVER)
       await open?.close()
     })
   }

@@ -133,13 +133,10 @@ function findingLines(findings) {
 
 /** @param {Plan['missingPermissions']} missing */
 function permissionLines(missing) {
-  /** @type {Map<string, string[]>} */
-  const operations = new Map()
-  for (const { operation, resourceType, name } of missing) {
-    const resource = `${resourceType} '${name}'`
-    operations.set(resource, [...(operations.get(resource) ?? []), operation])
-  }
-  const lines = [...operations].map(([resource, names]) => `${names.join(', ')} on ${resource}`)
+  const byResource = Map.groupBy(missing, ({ resourceType, name }) => `${resourceType} '${name}'`)
+  const lines = [...byResource].map(
+    ([resource, group]) => `${group.map(({ operation }) => operation).join(', ')} on ${resource}`,
+  )
   const isForProgress = missing.some(
     ({ resourceType, name }) => resourceType !== 'Topic' && name.startsWith('tabmq-migrate.'),
   )

@@ -29,8 +29,7 @@ export function routerFor(queue, routingOf) {
    */
   function reachesOnlyQueue({ exchange, hasMoreKeys }, key) {
     if (exchange === '') return key === queue && !hasMoreKeys
-    if (!routings.has(exchange)) routings.set(exchange, routingOf(exchange))
-    const { keys, bindings = [] } = routings.get(exchange) ?? {}
+    const { keys, bindings = [] } = routings.getOrInsertComputed(exchange, routingOf) ?? {}
     if (!keys || key.includes('\ufffd')) return false
 
     const matching = new Set(keys.matching(Buffer.from(key)))
@@ -48,7 +47,6 @@ export function routerFor(queue, routingOf) {
     const key = message.key.toString()
     const name = `${message.exchange.length} ${message.exchange}${Number(message.hasMoreKeys)}${key}`
     if (known.size === CACHED_KEYS_MAX) known.clear()
-    if (!known.has(name)) known.set(name, reachesOnlyQueue(message, key))
-    return known.get(name) ? message.exchange : EXCHANGE
+    return known.getOrInsertComputed(name, () => reachesOnlyQueue(message, key)) ? message.exchange : EXCHANGE
   }
 }

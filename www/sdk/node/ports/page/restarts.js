@@ -45,19 +45,15 @@ export async function lastRun(command) {
   const folder = dirname(fileOf(command))
   const names = (await readdir(folder)).filter((name) => /^[\da-f]{64}$/.test(name))
   await Promise.allSettled(names.map((name) => removeIfExpired(join(folder, name))))
-  const file = await open(fileOf(command))
-  try {
-    const stats = await file.stat()
-    const { uid, mode } = stats
-    const lifeMs = remainingLifeMs(stats)
-    if (lifeMs <= 0) throw new Error('Its key has expired')
-    if (process.getuid && (uid !== process.getuid() || mode & 0o077)) throw new Error('Others may know its key')
-    const { version, port, key } = JSON.parse(await file.readFile('utf8'))
-    if (version !== VERSION || !Number.isInteger(port) || !/^[\da-f]{64}$/.test(key)) throw new Error('Unknown format')
-    return { port, key: String(key), lifeMs }
-  } finally {
-    await file.close()
-  }
+  await using file = await open(fileOf(command))
+  const stats = await file.stat()
+  const { uid, mode } = stats
+  const lifeMs = remainingLifeMs(stats)
+  if (lifeMs <= 0) throw new Error('Its key has expired')
+  if (process.getuid && (uid !== process.getuid() || mode & 0o077)) throw new Error('Others may know its key')
+  const { version, port, key } = JSON.parse(await file.readFile('utf8'))
+  if (version !== VERSION || !Number.isInteger(port) || !/^[\da-f]{64}$/.test(key)) throw new Error('Unknown format')
+  return { port, key: String(key), lifeMs }
 }
 
 /**

@@ -146,7 +146,6 @@ function cachedBriefly(check) {
       verdicts.clear()
       expiresAt = performance.now() + VERDICT_MS
     }
-    if (!verdicts.has(header)) verdicts.set(header, check(header))
-    return /** @type {T} */ (verdicts.get(header))
+    return verdicts.getOrInsertComputed(header, check)
   }
 }
