@@ -130,15 +130,7 @@ export { breakIfDue, breaks, staggered, timeSlice } from './time-slice.js'
 export { checkTopicSpec, configText, replicasOf } from './topic-spec.js'
 export { TurnCounter } from './turn-counter.js'
 export { Value } from './value.js'
-export {
-  DATABASE_VERSION,
-  PACKAGE_VERSION,
-  isNewer,
-  otherScript,
-  otherVersion,
-  releaseOf,
-  siteUpdated,
-} from './versions.js'
+export { DATABASE_VERSION, PACKAGE_VERSION, isNewer, otherScript, otherVersion, siteUpdated } from './versions.js'
 export { withShortList } from './short-list.js'
 export {
   HEAD_BYTES,

@@ -14,7 +14,7 @@ export const DATABASE_VERSION = 11
  * Names the release that has sent a version. Up to 0.8.0, they sent other numbers or none.
  * @param {unknown} version
  */
-export const releaseOf = (version) => (/^\d+\.\d+\.\d/.test(String(version)) ? String(version) : '≤0.8.0')
+const releaseOf = (version) => (/^\d+\.\d+\.\d/.test(String(version)) ? String(version) : '≤0.8.0')
 
 /**
  * True if a release is later than another one, in the order of Semantic Versioning. Tabs decide by it which of them
