@@ -121,24 +121,16 @@ export {
 export { postBytes } from './post-bytes.js'
 export { unproxied } from './proxies.js'
 export { recordTraffic, recordersOf } from './recorders.js'
+export { jittered, retryDelay } from './retry-delay.js'
 export { pointToSalvage } from './salvage-hint.js'
 export { checkPorts, inMicrotask, inNextTask, onPortsLost } from './next-task.js'
 export { setTimeLimit } from './time-limit.js'
 export { stompFrameLength } from './stomp-frame.js'
-export { staggered, timeSlice } from './time-slice.js'
-export { breaks } from './time-slicing.js'
+export { breakIfDue, breaks, staggered, timeSlice } from './time-slice.js'
 export { checkTopicSpec, configText, replicasOf } from './topic-spec.js'
 export { TurnCounter } from './turn-counter.js'
 export { Value } from './value.js'
-export {
-  DATABASE_VERSION,
-  PACKAGE_VERSION,
-  isNewer,
-  otherScript,
-  otherVersion,
-  releaseOf,
-  siteUpdated,
-} from './versions.js'
+export { DATABASE_VERSION, PACKAGE_VERSION, isNewer, otherScript, otherVersion, siteUpdated } from './versions.js'
 export { withShortList } from './short-list.js'
 export {
   HEAD_BYTES,
