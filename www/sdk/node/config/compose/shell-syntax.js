@@ -64,7 +64,7 @@ export function parse(script) {
     const command = commands[commands.length - 1]
     const { words } = command
     for (const one of token === '\n' ? pendingDocuments.splice(0) : []) {
-      const delimiter = (one.word ?? '').replace(/['"\\]/g, '').replace(/\W/g, '\\$&')
+      const delimiter = RegExp.escape((one.word ?? '').replace(/['"\\]/g, ''))
       const [text = ''] = script
         .slice(tokens.lastIndex)
         .split(new RegExp(`^\t${one.operator === '<<' ? '{0}' : '*'}${delimiter}$`, 'm'), 1)
