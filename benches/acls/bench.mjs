@@ -4,7 +4,7 @@
 // request and only counts the responses. It shares the cluster's process and may still limit the rate, so the table
 // also has the processor time of all threads per request. That includes the client's, which is the same on both sides.
 import assert from 'node:assert/strict'
-import { Client } from '../../tests/support/kafka-wire/client.mjs'
+import { Client } from '../../tests/support/kafka/wire/client.mjs'
 import { column, median, ratiosTo, whole } from '../harness/figures.js'
 import { nodePackage, report, sized } from '../harness/job.mjs'
 import { makeRecords } from '../harness/records.js'

@@ -1,7 +1,7 @@
 // Sends one request again and again, with as little work in the client as possible.
-import { frameOf } from '../../tests/support/kafka-wire/client.mjs'
+import { frameOf } from '../../tests/support/kafka/wire/client.mjs'
 import { socketTo } from '../../tests/support/node.mjs'
-import { authenticate, handshake } from '../../tests/support/raw-kafka.mjs'
+import { authenticate, handshake } from '../../tests/support/kafka/raw-kafka.mjs'
 import { timed } from '../harness/figures.js'
 
 const OUTSTANDING = 16

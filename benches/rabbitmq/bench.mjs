@@ -4,7 +4,7 @@
 // The backlog's "memory" is the anonymous memory of the tab's process after a garbage collection. It includes the
 // client, the broker and the queue server.
 import { readFile } from 'node:fs/promises'
-import { startRabbitMq } from '../../tests/support/rabbitmq.mjs'
+import { startRabbitMq } from '../../tests/support/queues/rabbitmq.mjs'
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { column, median, ratiosTo, timed, whole } from '../harness/figures.js'
 import { progress, report, sized, startOnDisk } from '../harness/job.mjs'

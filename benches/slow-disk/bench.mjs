@@ -3,7 +3,7 @@
 //
 // The servers run in processes of their own. Flushes that run at the same time do not slow each other, which is kinder
 // than some disks are. Each producer has its own connections, and awaits each send.
-import { startRabbitMq } from '../../tests/support/rabbitmq.mjs'
+import { startRabbitMq } from '../../tests/support/queues/rabbitmq.mjs'
 import { figure, median, ratio, ratiosTo, whole } from '../harness/figures.js'
 import { Skip, nodePackage, progress, report, sized, startOnDisk } from '../harness/job.mjs'
 import { callFor } from '../harness/load.js'

@@ -7,7 +7,7 @@ import { CLUSTER } from '../../www/sdk/node/cli/flags.js'
 import { sectionsOf } from '../../www/sdk/tools/help.js'
 import { TOOLS } from '../../www/sdk/tools/flags.js'
 import { tabmq } from '../support/node.mjs'
-import { ROOT, read } from '../support/markdown.mjs'
+import { ROOT, read } from '../support/project/markdown.mjs'
 
 const PAGE = 'docs/reference/cli.md'
 const UPDATE = 'UPDATE_DOCS=1 node --test tests/docs/cli.test.mjs'

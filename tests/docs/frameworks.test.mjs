@@ -1,7 +1,7 @@
 // The frameworks guide shows the code of the examples, which tests/package/bundlers runs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { read } from '../support/markdown.mjs'
+import { read } from '../support/project/markdown.mjs'
 
 const GUIDE = read('docs/browser/frameworks.md')
 const unindented = (/** @type {string} */ code) => code.replace(/^ +/gm, '')

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { collectSources } from '../../docs-site/sources.mjs'
 import { STEPS, TIERS } from '../../scripts/lib/test-steps.mjs'
-import { ROOT, pagesIn, proseOf, read, sectionOf } from '../support/markdown.mjs'
+import { ROOT, pagesIn, proseOf, read, sectionOf } from '../support/project/markdown.mjs'
 
 const PAGES = pagesIn('.')
 const exists = (/** @type {string} */ path) => existsSync(join(ROOT, path))

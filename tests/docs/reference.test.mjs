@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { ROOT, read, sectionOf, spansOf } from '../support/markdown.mjs'
+import { ROOT, read, sectionOf, spansOf } from '../support/project/markdown.mjs'
 
 const API = 'docs/reference/api.md'
 

@@ -1,7 +1,7 @@
 // Cargo compiles the Rust samples of the docs, because each is also in one of these files.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { read } from '../support/markdown.mjs'
+import { read } from '../support/project/markdown.mjs'
 
 const SOURCES = [
   'src/lib.rs',

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { ManualIndex } from '../../docs-site/search-index.mjs'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../support/browser.mjs'
-import { pagesIn, read } from '../support/markdown.mjs'
+import { pagesIn, read } from '../support/project/markdown.mjs'
 
 const files = readdirSync(fromRoot('dist/docs'), { recursive: true, encoding: 'utf8' })
 const pages = new Map(files.filter((name) => name.endsWith('.html')).map((name) => [name, read(`dist/docs/${name}`)]))

@@ -1,7 +1,7 @@
 // The examples in JavaScript, as their readers run them. Those in other languages are tested in example-fixtures/.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { installExample, run } from '../support/examples.mjs'
+import { installExample, run } from '../support/apps/examples.mjs'
 
 // Examples with the same runner are neighbours.
 for (const { name, passed } of [

@@ -8,9 +8,9 @@ import { delimiter, dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { useCargoFolders } from '../../scripts/lib/target.mjs'
-import { bareEnvironment } from '../support/bare-path.mjs'
+import { bareEnvironment } from '../support/system/bare-path.mjs'
 import { defer } from '../support/defer.mjs'
-import { repositoryIn } from '../support/repository.mjs'
+import { repositoryIn } from '../support/project/repository.mjs'
 import { fromRoot } from '../support/root.mjs'
 
 const run = promisify(execFile)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../support/browser.mjs'
-import { openApp, openSite } from '../support/devtools.mjs'
+import { openApp, openSite } from '../support/apps/devtools.mjs'
 import { openPage, says, visit } from '../support/page.mjs'
 
 /** Runs in the page. Replaces each text node, also a later one, with its capitals in two <font> elements. */

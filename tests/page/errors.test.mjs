@@ -7,7 +7,7 @@ import ofPage from '../../www/js/i18n/en/errors.js'
 import { explain, reasonOf, setLanguage } from '../../www/js/i18n/index.js'
 import { coded } from '../../www/sdk/base/coded.js'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
-import { withSources } from '../support/bundle.mjs'
+import { withSources } from '../support/playground/bundle.mjs'
 import { gateway, open, tabmq } from '../support/node.mjs'
 import { becomes, openPage, ready, says } from '../support/page.mjs'
 

@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises'
 import { test } from 'node:test'
 import en from '../../www/js/i18n/en.js'
 import { CAFE } from '../../www/js/queues/cafe.js'
-import { read } from '../support/markdown.mjs'
+import { read } from '../support/project/markdown.mjs'
 import { MOTION, fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { becomes, ready, says } from '../support/page.mjs'
 

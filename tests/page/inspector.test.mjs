@@ -1,9 +1,9 @@
 // A browser at the management port. tests/package/node/ports/management-port.test.mjs has the refusals.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DEFINITIONS, api, client, serving } from '../support/queue-ports.mjs'
+import { DEFINITIONS, api, client, serving } from '../support/queues/queue-ports.mjs'
 import { openChromium, until } from '../support/browser.mjs'
-import { certificate } from '../support/certificates.mjs'
+import { certificate } from '../support/network/certificates.mjs'
 import { open } from '../support/node.mjs'
 import { picture, ready, says } from '../support/page.mjs'
 

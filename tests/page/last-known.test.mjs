@@ -8,7 +8,7 @@ import ko from '../../www/js/i18n/ko.js'
 import { Sources } from '../../www/js/state/sources.js'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, openPage, picture, ready, says, violations } from '../support/page.mjs'
-import { services } from '../support/services.mjs'
+import { services } from '../support/playground/services.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 const CATALOGUES = { en, ko }

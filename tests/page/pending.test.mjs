@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { defer, fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { openPage, says } from '../support/page.mjs'
-import { wording } from '../support/catalogues.mjs'
+import { wording } from '../support/playground/catalogues.mjs'
 import { withOneBroker } from './one-broker.mjs'
 import { visit } from './views/messages/message-tools.mjs'
 

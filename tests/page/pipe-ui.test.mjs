@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka } from '../../dist/sdk/node.js'
-import { startKafka } from '../support/apache.mjs'
+import { startKafka } from '../support/kafka/apache.mjs'
 import { gateway, open } from '../support/node.mjs'
 import { defer, openChromium } from '../support/browser.mjs'
 import { goTo, picture, ready, says, violations } from '../support/page.mjs'

@@ -16,8 +16,8 @@ import { stompjsProgram } from '../../www/js/views/share/programs/stompjs.js'
 import { read } from '../../www/js/setups/scenario.js'
 import { defer, until } from '../support/node.mjs'
 import { becomes } from '../support/page.mjs'
-import { checkDelays } from '../support/delayed-program.mjs'
-import { programOf, runProgram, startBroker } from '../support/exported-programs.mjs'
+import { checkDelays } from '../support/playground/delayed-program.mjs'
+import { programOf, runProgram, startBroker } from '../support/playground/exported-programs.mjs'
 
 await setLanguage('en')
 

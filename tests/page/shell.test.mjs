@@ -6,8 +6,8 @@ import { pathToFileURL } from 'node:url'
 import en from '../../www/js/i18n/en.js'
 import ko from '../../www/js/i18n/ko.js'
 import { fromRoot, openChromium, shareRenderer, startSite, temporaryProfile, until } from '../support/browser.mjs'
-import { openApp, openSite } from '../support/devtools.mjs'
-import { withSources } from '../support/bundle.mjs'
+import { openApp, openSite } from '../support/apps/devtools.mjs'
+import { withSources } from '../support/playground/bundle.mjs'
 import { tabmq } from '../support/node.mjs'
 import {
   becomes,

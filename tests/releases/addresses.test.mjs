@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../support/page.mjs'
-import { RELEASES, since } from '../support/releases.mjs'
+import { RELEASES, since } from '../support/storage/releases.mjs'
 
 const linkOf = (path) => readFile(new URL(path, import.meta.url), 'utf8')
 

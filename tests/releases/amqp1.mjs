@@ -1,9 +1,9 @@
 // A message of AMQP 1.0 that a receiver has failed and modified. `fillAmqp1` runs with a release, `checkAmqp1` with
 // this build.
 import assert from 'node:assert/strict'
-import { Peer } from '../support/amqp1/peer.mjs'
-import { showMessage, symbol, ulong } from '../support/amqp1/values.mjs'
-import { client } from '../support/queue-ports.mjs'
+import { Peer } from '../support/queues/amqp1/peer.mjs'
+import { showMessage, symbol, ulong } from '../support/queues/amqp1/values.mjs'
+import { client } from '../support/queues/queue-ports.mjs'
 import { defer } from '../support/node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

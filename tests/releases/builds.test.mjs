@@ -4,15 +4,24 @@ import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
-import { LIMIT, adding, album, closes, freeze, hasAll, testFrozenTabsOf, testUpdateFrom } from '../support/updates.mjs'
-import { Peer } from '../support/amqp1/peer.mjs'
-import { showMessage } from '../support/amqp1/values.mjs'
-import { contentsOf, scratch } from '../support/folders.mjs'
+import {
+  LIMIT,
+  adding,
+  album,
+  closes,
+  freeze,
+  hasAll,
+  testFrozenTabsOf,
+  testUpdateFrom,
+} from '../support/apps/updates.mjs'
+import { Peer } from '../support/queues/amqp1/peer.mjs'
+import { showMessage } from '../support/queues/amqp1/values.mjs'
+import { contentsOf, scratch } from '../support/storage/folders.mjs'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { defer } from '../support/defer.mjs'
 import { open } from '../support/node.mjs'
 import { picture, says } from '../support/page.mjs'
-import { RELEASES, inTab, startRelease } from '../support/releases.mjs'
+import { RELEASES, inTab, startRelease } from '../support/storage/releases.mjs'
 
 const buildOf = (commit) =>
   execFileSync(process.execPath, [fromRoot('scripts/build-release.mjs'), commit], {

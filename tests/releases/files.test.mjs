@@ -7,9 +7,9 @@ import { unpack } from '../../www/sdk/archive.js'
 import { textOf, unpacked } from '../../www/js/lab/address.js'
 import { checkServices } from '../../www/js/services/check.js'
 import { decode, encode, parseFile } from '../../www/js/setups/scenario.js'
-import { contentsOf, recordsOf } from '../support/contents.mjs'
+import { contentsOf, recordsOf } from '../support/storage/contents.mjs'
 import { open } from '../support/node.mjs'
-import { RELEASES, since } from '../support/releases.mjs'
+import { RELEASES, since } from '../support/storage/releases.mjs'
 
 const fileOf = (release, name) => readFile(new URL(`./${release}/files/${name}`, import.meta.url))
 const inLink = async (release, name, file = `${name}.link`) =>

@@ -1,7 +1,7 @@
 // Data folders as plain data: each file's name, with its bytes in base64.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { filesIn, scratch } from '../support/folders.mjs'
+import { filesIn, scratch } from '../support/storage/folders.mjs'
 
 export function packFolder(dataDir) {
   // A broker sets a missing reserve aside anew.

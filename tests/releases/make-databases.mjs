@@ -6,7 +6,7 @@ import { resolve } from 'node:path'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { openChromium } from '../support/browser.mjs'
-import { databasesOf, inTab, largeJobOf, startRelease } from '../support/releases.mjs'
+import { databasesOf, inTab, largeJobOf, startRelease } from '../support/storage/releases.mjs'
 
 const [commit, dist] = process.argv.slice(2)
 

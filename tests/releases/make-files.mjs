@@ -9,8 +9,8 @@ import { pathToFileURL } from 'node:url'
 import { seal } from '../../www/js/setups/scenario.js'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, closeDialogs, goTo, ready, saved, says, visit, wholeLinkMadeIn } from '../support/page.mjs'
-import { openAppsCluster, services, storedRows } from '../support/services.mjs'
-import { linkIsOpen } from '../support/exported-programs.mjs'
+import { openAppsCluster, services, storedRows } from '../support/playground/services.mjs'
+import { linkIsOpen } from '../support/playground/exported-programs.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

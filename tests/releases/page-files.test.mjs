@@ -4,11 +4,11 @@ import { readFile, readdir } from 'node:fs/promises'
 import { test } from 'node:test'
 import { unpack } from '../../www/js/formats/packed-text.js'
 import { unpack as unzip } from '../../www/sdk/archive.js'
-import { RELEASES } from '../support/releases.mjs'
+import { RELEASES } from '../support/storage/releases.mjs'
 import { filesOf } from './make-files.mjs'
 import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { becomes, says, visit } from '../support/page.mjs'
-import { wording } from '../support/catalogues.mjs'
+import { wording } from '../support/playground/catalogues.mjs'
 
 /**
  * The shapes of versions that no release has written. With a release, its files take their place.

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Partitioners } from 'kafkajs'
 import { defer, kafkajs, sendTo } from '../support/node.mjs'
-import { since } from '../support/releases.mjs'
+import { since } from '../support/storage/releases.mjs'
 import { ACLS } from './pages/acls.js'
 import { PLACES, openSample, pathOf, readSample } from './samples.mjs'
 

@@ -1,7 +1,7 @@
 // A registry with each kind of record of `_schemas`. `fillSchemas` runs with a release, `checkSchemas` with this build.
 import assert from 'node:assert/strict'
 import { openRegistry } from '../../dist/sdk/registry.node.js'
-import { Schema } from '../support/registry-wasm.mjs'
+import { Schema } from '../support/registry/registry-wasm.mjs'
 
 /** @typedef {import('../../dist/sdk/node.js').Cluster} Cluster */
 

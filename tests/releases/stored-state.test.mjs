@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { AssignerProtocol, mirror } from '../../dist/sdk/node.js'
 import { sendTo, until } from '../support/node.mjs'
-import { leftIn, quietCluster } from '../support/outbox.mjs'
+import { leftIn, quietCluster } from '../support/apps/outbox.mjs'
 
 /** What released-state.mjs prints, without the ids: the outbox has delivered all of a to f but b and e. */
 const STORED = {
@@ -23,7 +23,7 @@ mirror.CLUSTER.copied.TOPIC_ID [{"topic":"copied","partitions":[{"partition":0,"
 const NEWER = '{"version":3,"accepted":[[0,3]]}'
 const REFUSAL = /has version 3, and this tabmq reads up to version [12]\. Update tabmq, or reload the page/
 
-/** @typedef {import('../support/outbox.mjs').Cluster} Cluster */
+/** @typedef {import('../support/apps/outbox.mjs').Cluster} Cluster */
 
 /**
  * Joins a group, and commits in partition 0.

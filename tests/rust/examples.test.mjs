@@ -11,7 +11,7 @@ import { chromium } from '../../scripts/lib/browsers.mjs'
 import { toolFolder } from '../../scripts/lib/env.mjs'
 import { trunk, wasmPack } from '../../scripts/lib/tools.mjs'
 import { defer, fromRoot } from '../support/browser.mjs'
-import { repositoryIn } from '../support/repository.mjs'
+import { repositoryIn } from '../support/project/repository.mjs'
 import { useTodos } from './todos-app.mjs'
 
 const env = { ...process.env }

@@ -6,7 +6,7 @@ import { build, transform } from 'esbuild'
 import { buildExample } from '../../scripts/lib/wasm.mjs'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium, until } from '../support/browser.mjs'
-import { openAfterSleep, sleep } from '../support/sleep.mjs'
+import { openAfterSleep, sleep } from '../support/system/sleep.mjs'
 
 const APP = fromRoot('dist-test/rust-app')
 const GIVE = "globalThis.givenCluster = await (await import('/sdk/index.js')).createCluster({ name: 'shop' })"

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium, until } from '../support/browser.mjs'
-import { scratch } from '../support/folders.mjs'
-import { freePorts } from '../support/ports.mjs'
+import { scratch } from '../support/storage/folders.mjs'
+import { freePorts } from '../support/network/ports.mjs'
 
 const SYNCED = 'The server has all changes.'
 const TOO_LONG = 'x'.repeat(81)

@@ -9,10 +9,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { bareEnvironment } from '../support/bare-path.mjs'
+import { bareEnvironment } from '../support/system/bare-path.mjs'
 import { defer } from '../support/defer.mjs'
 import { until } from '../support/node.mjs'
-import { repositoryIn } from '../support/repository.mjs'
+import { repositoryIn } from '../support/project/repository.mjs'
 
 const run = promisify(execFile)
 const isWindows = process.platform === 'win32'

@@ -8,7 +8,7 @@ import { WASM, outputOf, versionOf } from '../../scripts/lib/env.mjs'
 import { rust } from '../../scripts/lib/rust.mjs'
 import { freePorts, fromRoot } from '../support/node.mjs'
 import { untilWith } from '../support/pages/until.js'
-import { WINE, inWindows, openWindows } from '../support/wine.mjs'
+import { WINE, inWindows, openWindows } from '../support/system/wine.mjs'
 
 const until = untilWith({ timeoutMs: 60_000, pauseMs: 200 })
 const QUICK = ['package/node/ports/registry-port', 'package/node/folders/data-folder', 'clients/kafka/logins/logins']

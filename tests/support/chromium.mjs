@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { findBrowsers } from '../../scripts/lib/browsers.mjs'
 import { serve } from '../../scripts/serve.mjs'
 import { fromRoot } from './root.mjs'
-import { LATE_TIER_UP } from './v8-flags.mjs'
+import { LATE_TIER_UP } from './system/v8-flags.mjs'
 
 /**
  * @typedef {import('playwright-core').BrowserContext} BrowserContext

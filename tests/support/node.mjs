@@ -6,9 +6,9 @@ import { Kafka, logLevel } from 'kafkajs'
 import { createCluster } from '../../dist/sdk/node.js'
 import { defer } from './defer.mjs'
 import { untilWith } from './pages/until.js'
-import { freePorts } from './ports.mjs'
+import { freePorts } from './network/ports.mjs'
 import { fromRoot } from './root.mjs'
-import { LATE_TIER_UP } from './v8-flags.mjs'
+import { LATE_TIER_UP } from './system/v8-flags.mjs'
 
 export { defer, freePorts, fromRoot }
 

@@ -1,5 +1,5 @@
 // For the tests of options and configs.
-import { sectionOf } from './markdown.mjs'
+import { sectionOf } from './project/markdown.mjs'
 
 /** @param {Record<string, unknown>} configs */
 export const entriesOf = (configs) => Object.entries(configs).map(([name, value]) => ({ name, value: String(value) }))

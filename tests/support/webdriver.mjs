@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { defer, until } from './browser.mjs'
-import { freePorts } from './ports.mjs'
+import { freePorts } from './network/ports.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -1,7 +1,7 @@
 // tabmq answers the programs as ActiveMQ has. compare.mjs checks the recordings against ActiveMQ itself.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { java, lacksJava } from '../../support/activemq.mjs'
+import { java, lacksJava } from '../../support/queues/activemq.mjs'
 import { expected } from './differences.mjs'
 import { recorded, runJms, runStomp } from './program.mjs'
 import { startTabmq } from './tabmq.mjs'

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import stompit from 'stompit'
-import { java, lacksJava } from '../../support/activemq.mjs'
+import { java, lacksJava } from '../../support/queues/activemq.mjs'
 import { defer, fromRoot, until } from '../../support/node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

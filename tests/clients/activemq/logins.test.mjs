@@ -1,8 +1,8 @@
 // ActiveMQ's Java client at a port with users.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { java, lacksJava } from '../../support/activemq.mjs'
-import { certificate } from '../../support/certificates.mjs'
+import { java, lacksJava } from '../../support/queues/activemq.mjs'
+import { certificate } from '../../support/network/certificates.mjs'
 import { open } from '../../support/node.mjs'
 import { PRINTED, USERS } from './logins.mjs'
 

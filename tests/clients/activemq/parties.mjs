@@ -1,9 +1,9 @@
 // A client of each protocol on one tabmq. Each `receive` gives the next message as its protocol has it.
 import { createInterface } from 'node:readline'
-import { java } from '../../support/activemq.mjs'
-import { client } from '../../support/queue-ports.mjs'
+import { java } from '../../support/queues/activemq.mjs'
+import { client } from '../../support/queues/queue-ports.mjs'
 import { defer, until } from '../../support/node.mjs'
-import { Stomp } from '../../support/stomp.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -2,8 +2,8 @@
 // answered.
 import { readFile } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
-import { java } from '../../support/activemq.mjs'
-import { Stomp } from '../../support/stomp.mjs'
+import { java } from '../../support/queues/activemq.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
 import frames from './cases/frames.mjs'
 import queues from './cases/queues.mjs'
 import topics from './cases/topics.mjs'
@@ -80,7 +80,7 @@ async function runCase({ stompUrl, settleMs, crash }, name) {
   return lines
 }
 
-/** @param {import('../../support/stomp.mjs').Frame} frame */
+/** @param {import('../../support/queues/stomp.mjs').Frame} frame */
 function shown({ command, headers, body }) {
   const value = (name) =>
     VARYING.includes(name) || (name === 'expires' && headers.expires !== '0') ? '*' : headers[name]

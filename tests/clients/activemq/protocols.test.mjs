@@ -1,7 +1,7 @@
 // One message in every protocol: each protocol sends, and each receives.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { lacksJava } from '../../support/activemq.mjs'
+import { lacksJava } from '../../support/queues/activemq.mjs'
 import { until } from '../../support/node.mjs'
 import { amqpParty, jmsParty, kafkaParty, stompParty } from './parties.mjs'
 import { startTabmq } from './tabmq.mjs'

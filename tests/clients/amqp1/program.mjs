@@ -4,10 +4,10 @@
 // because it is often a term of the broker's own language.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
-import { Stomp } from '../../support/stomp.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
 import { format, parsed } from '../activemq/program.mjs'
-import { Peer } from '../../support/amqp1/peer.mjs'
-import { bodyOf, showMessage } from '../../support/amqp1/values.mjs'
+import { Peer } from '../../support/queues/amqp1/peer.mjs'
+import { bodyOf, showMessage } from '../../support/queues/amqp1/values.mjs'
 
 /**
  * On one line, and without generated names and the present time.

@@ -11,7 +11,7 @@ import {
   types,
   ulong,
   uuid,
-} from '../../support/amqp1/values.mjs'
+} from '../../support/queues/amqp1/values.mjs'
 
 export const LONG_AGO = 1_000_000_000_123
 

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { PROJECTS, projectWith, summary } from '../../support/compose/projects.mjs'
 import { SCRIPTS } from '../../support/compose/scripts.mjs'
-import { folderWith } from '../../support/folders.mjs'
+import { folderWith } from '../../support/storage/folders.mjs'
 
 const VERSION = '5.5.1'
 

@@ -4,7 +4,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { locked } from '../../../scripts/lib/files.mjs'
-import { BRIEFLY, jarsOf, lacksJava } from '../../support/activemq.mjs'
+import { BRIEFLY, jarsOf, lacksJava } from '../../support/queues/activemq.mjs'
 import { fromRoot } from '../../support/root.mjs'
 
 const PYTHON_PACKAGES = ['aiokafka==0.15.0', 'celery==5.7.0', 'confluent-kafka==2.16.2', 'pika==1.5.2']

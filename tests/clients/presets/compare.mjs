@@ -9,12 +9,12 @@ import { systemsOf } from '../../../www/js/presets/systems.js'
 import { checkService } from '../../../www/js/services/check.js'
 import { deadLettersOf } from '../../../www/js/services/model.js'
 import { systemOf } from '../../../www/js/setups/translate-flows.js'
-import { checkDelays } from '../../support/delayed-program.mjs'
-import { programOf, runProgram, startBroker } from '../../support/exported-programs.mjs'
-import { startActiveMq } from '../../support/activemq.mjs'
-import { startKafka } from '../../support/apache.mjs'
+import { checkDelays } from '../../support/playground/delayed-program.mjs'
+import { programOf, runProgram, startBroker } from '../../support/playground/exported-programs.mjs'
+import { startActiveMq } from '../../support/queues/activemq.mjs'
+import { startKafka } from '../../support/kafka/apache.mjs'
 import { defer, until } from '../../support/node.mjs'
-import { startRabbitMq } from '../../support/rabbitmq.mjs'
+import { startRabbitMq } from '../../support/queues/rabbitmq.mjs'
 
 /** Each starts the real broker, and resolves with its address for a program. */
 const REAL = {

@@ -1,9 +1,9 @@
 // `make compare`: the real brokers give the results that versions.test.mjs expects of tabmq.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startKafka } from '../../support/apache.mjs'
+import { startKafka } from '../../support/kafka/apache.mjs'
 import { defer } from '../../support/node.mjs'
-import { startRabbitMq } from '../../support/rabbitmq.mjs'
+import { startRabbitMq } from '../../support/queues/rabbitmq.mjs'
 import { checkKafka, checkRabbitmq } from './program.mjs'
 
 for (const version of ['3.13.7', '4.2.5'])

@@ -1,11 +1,11 @@
 // What an app sees differently in Kafka 3 and 4. compare.mjs checks these results with Apache Kafka itself.
 import { ConfigResourceTypes, ConfigSource } from '../../../dist/sdk/node.js'
 import { until } from '../../support/node.mjs'
-import { sendTomorrow } from '../../support/versions.mjs'
+import { sendTomorrow } from '../../support/kafka/versions.mjs'
 
 const AFTER = 'message.timestamp.after.max.ms'
 
-/** @typedef {Awaited<ReturnType<typeof import('../../support/versions.mjs').clientOf>>} Client */
+/** @typedef {Awaited<ReturnType<typeof import('../../support/kafka/versions.mjs').clientOf>>} Client */
 /**
  * @typedef {object} Case
  * @property {(client: Client) => Promise<unknown>} run

@@ -1,7 +1,7 @@
 // Runs the cases of a version with any broker.
 import assert from 'node:assert/strict'
 import { KAFKA_CASES } from './kafka-cases.mjs'
-import { clientOf as kafkaClient } from '../../support/versions.mjs'
+import { clientOf as kafkaClient } from '../../support/kafka/versions.mjs'
 import { RABBITMQ_CASES, clientOf as rabbitmqClient } from './rabbitmq-cases.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import amqplib from 'amqplib'
 import { defer, until } from '../../support/node.mjs'
-import { DELIVERIES_MAX, countDeliveries } from '../../support/versions.mjs'
+import { DELIVERIES_MAX, countDeliveries } from '../../support/kafka/versions.mjs'
 
 const QUORUM = { 'x-queue-type': 'quorum' }
 

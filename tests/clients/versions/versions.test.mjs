@@ -1,6 +1,6 @@
 // tabmq gives the results of the version that it follows. compare.mjs checks them with the real brokers.
 import { test } from 'node:test'
-import { started } from '../../support/versions.mjs'
+import { started } from '../../support/kafka/versions.mjs'
 import { checkKafka, checkRabbitmq } from './program.mjs'
 
 const FILES = [

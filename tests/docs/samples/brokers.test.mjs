@@ -9,7 +9,7 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import * as tabmq from '../../../dist/sdk/node.js'
 import { warningsOf } from '../../support/options.mjs'
 import { open, until } from '../../support/node.mjs'
-import { ROOT, read, samplesOf } from '../../support/markdown.mjs'
+import { ROOT, read, samplesOf } from '../../support/project/markdown.mjs'
 import { runInPage } from './in-page.mjs'
 
 const KAFKA = 'docs/brokers/kafka.md'

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium, until } from '../../support/browser.mjs'
-import { read, samplesOf } from '../../support/markdown.mjs'
+import { read, samplesOf } from '../../support/project/markdown.mjs'
 import { runInPage } from './in-page.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { publish } from '../../../benches/harness/publish.mjs'
 import { defer, kafkajs, tabmq, until } from '../../support/node.mjs'
-import { read } from '../../support/markdown.mjs'
+import { read } from '../../support/project/markdown.mjs'
 import { fromRoot } from '../../support/root.mjs'
 
 /**

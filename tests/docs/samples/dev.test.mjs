@@ -7,9 +7,9 @@ import { promisify } from 'node:util'
 import { setLanguage } from '../../../www/js/i18n/index.js'
 import { FIGURES, SUBJECTS } from '../../../www/js/lab/commands.js'
 import { systemsOf } from '../../../www/js/presets/systems.js'
-import { lab, offered } from '../../support/lab-wasm.mjs'
+import { lab, offered } from '../../support/playground/lab-wasm.mjs'
 import { fromRoot } from '../../support/root.mjs'
-import { read, samplesOf } from '../../support/markdown.mjs'
+import { read, samplesOf } from '../../support/project/markdown.mjs'
 
 const urlOf = (/** @type {string} */ path) => pathToFileURL(fromRoot(path)).href
 

@@ -13,9 +13,9 @@ import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { defer, fromRoot, openChromium, temporaryProfile, until } from '../../support/browser.mjs'
 import { seeded } from '../../support/seeded.mjs'
-import { openAfterSleep } from '../../support/sleep.mjs'
-import { LATE_TIER_UP } from '../../support/v8-flags.mjs'
-import { samplesOf } from '../../support/markdown.mjs'
+import { openAfterSleep } from '../../support/system/sleep.mjs'
+import { LATE_TIER_UP } from '../../support/system/v8-flags.mjs'
+import { samplesOf } from '../../support/project/markdown.mjs'
 import { FAULTS, startServer } from './unreliable-server.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */

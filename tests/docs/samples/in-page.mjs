@@ -1,4 +1,4 @@
-import { startStompSite } from '../../support/stompjs.mjs'
+import { startStompSite } from '../../support/queues/stompjs.mjs'
 import { openChromium, until } from '../../support/browser.mjs'
 
 /**

@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { defer, fromRoot, kafkajs, open, tabmq, until } from '../../support/node.mjs'
-import { LATE_TIER_UP } from '../../support/v8-flags.mjs'
-import { read, sectionOf, spansOf } from '../../support/markdown.mjs'
+import { LATE_TIER_UP } from '../../support/system/v8-flags.mjs'
+import { read, sectionOf, spansOf } from '../../support/project/markdown.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

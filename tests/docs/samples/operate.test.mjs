@@ -8,12 +8,12 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import amqplib from 'amqplib'
 import { connectKafka } from '../../../dist/sdk/node.js'
-import { scratch } from '../../support/folders.mjs'
-import { client } from '../../support/queue-ports.mjs'
-import { certificate } from '../../support/certificates.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
+import { client } from '../../support/queues/queue-ports.mjs'
+import { certificate } from '../../support/network/certificates.mjs'
 import { COMMAND, defer, freePorts, open, sendTo, until } from '../../support/node.mjs'
-import { LATE_TIER_UP } from '../../support/v8-flags.mjs'
-import { read, samplesOf, sectionOf } from '../../support/markdown.mjs'
+import { LATE_TIER_UP } from '../../support/system/v8-flags.mjs'
+import { read, samplesOf, sectionOf } from '../../support/project/markdown.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {import('../../../dist/sdk/node.js').Kafka} Kafka */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { transform } from 'esbuild'
 import { until } from '../../support/browser.mjs'
-import { read, samplesOf } from '../../support/markdown.mjs'
+import { read, samplesOf } from '../../support/project/markdown.mjs'
 import { runInPage } from './in-page.mjs'
 
 test("the API page's sample prints an event and the codes of an error", { timeout: 120_000 }, async (t) => {

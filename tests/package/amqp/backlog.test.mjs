@@ -7,7 +7,7 @@ import rhea from 'rhea'
 import { openQueues, webSocketFactory } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { openInPage } from '../../support/jobs.mjs'
+import { openInPage } from '../../support/apps/jobs.mjs'
 import { open } from '../../support/node.mjs'
 import { BACKLOGS, IN_ROW_MAX, workOff } from '../../support/pages/queues/backlogs.js'
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ENGINES, openWholeChromium, temporaryProfile, until } from '../../support/browser.mjs'
-import { killerOf } from '../../support/processes.mjs'
-import { numbers, openTab, startShopSite } from '../../support/amqp.mjs'
+import { killerOf } from '../../support/system/processes.mjs'
+import { numbers, openTab, startShopSite } from '../../support/queues/amqp.mjs'
 
 /** The second kill hits a server that has recovered from one. */
 const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 2)

@@ -6,7 +6,7 @@ import test from 'node:test'
 import amqplib from 'amqplib'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { defer, freePorts, open, tabmq, until } from '../../support/node.mjs'
-import { contentsOf, scratch } from '../../support/folders.mjs'
+import { contentsOf, scratch } from '../../support/storage/folders.mjs'
 
 const SLOWLY = { timeoutMs: 120_000 }
 

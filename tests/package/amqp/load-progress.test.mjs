@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { loadTimer, progressOf } from '../../../www/sdk/amqp/load-progress.js'
-import { channelOf, counts, openShop, publish } from '../../support/amqp.mjs'
+import { channelOf, counts, openShop, publish } from '../../support/queues/amqp.mjs'
 
 test('the state says how much of a large journal is loaded', { tags: ['more'] }, async (t) => {
   const { queues } = await openShop(t)

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { build } from 'esbuild'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../../support/browser.mjs'
-import { openTab } from '../../support/amqp.mjs'
+import { openTab } from '../../support/queues/amqp.mjs'
 
 test('the bundle of an app that uses only Kafka has nothing of the queue server', async () => {
   const stdin = { contents: "export { createCluster } from './index.js'", resolveDir: fromRoot('dist/sdk') }

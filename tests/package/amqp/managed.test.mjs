@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { defer, open, until } from '../../support/node.mjs'
-import { pass, serving } from '../../support/proxy.mjs'
-import { ONE_BROKER, channelOf, drain, numbers, publish } from '../../support/amqp.mjs'
+import { pass, serving } from '../../support/network/proxy.mjs'
+import { ONE_BROKER, channelOf, drain, numbers, publish } from '../../support/queues/amqp.mjs'
 
 const CREATE_TOPICS = 19
 const STREAM = { durable: true, arguments: { 'x-queue-type': 'stream' } }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
-import { ONE_BROKER, openShop } from '../../support/amqp.mjs'
+import { ONE_BROKER, openShop } from '../../support/queues/amqp.mjs'
 import { open, until } from '../../support/node.mjs'
 
 /** The journal's record of the policy `old` with the pattern `^o**`, as 0.8.0 stored it. */

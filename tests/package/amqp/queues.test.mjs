@@ -22,7 +22,7 @@ import {
   openShop,
   publish,
   statesOf,
-} from '../../support/amqp.mjs'
+} from '../../support/queues/amqp.mjs'
 
 test('confirmed messages survive kill and start, and a listener sees each state and each step', async (t) => {
   const { cluster, queues } = await openShop(t)

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import rhea from 'rhea'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { shownBody, stringValue } from '../../../www/js/views/messages/queues/exact.js'
-import { ending, Peer } from '../../support/amqp1/peer.mjs'
+import { ending, Peer } from '../../support/queues/amqp1/peer.mjs'
 import {
   UUID,
   described,
@@ -17,12 +17,12 @@ import {
   types,
   ulong,
   uuid,
-} from '../../support/amqp1/values.mjs'
+} from '../../support/queues/amqp1/values.mjs'
 import { defer, open, until } from '../../support/node.mjs'
-import { Stomp } from '../../support/stomp.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
 import { run } from '../node/cli/run-tool.mjs'
 import { warningsOf } from '../../support/options.mjs'
-import { ONE_BROKER, channelOf, counts, get } from '../../support/amqp.mjs'
+import { ONE_BROKER, channelOf, counts, get } from '../../support/queues/amqp.mjs'
 
 const RESERVED = 'x-tabmq-amqp-1.0'
 const TRACEPARENT = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`

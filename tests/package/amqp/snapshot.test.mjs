@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { strFromU8, unzipSync } from 'fflate'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { open, until } from '../../support/node.mjs'
-import { ONE_BROKER, channelOf, counts, drain, numbers, openShop, publish } from '../../support/amqp.mjs'
+import { ONE_BROKER, channelOf, counts, drain, numbers, openShop, publish } from '../../support/queues/amqp.mjs'
 
 test('reset leaves only the given definitions, and restore brings queues and messages back', async (t) => {
   const { cluster, queues } = await openShop(t)

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openWholeChromium, until } from '../../support/browser.mjs'
-import { rendererOf } from '../../support/processes.mjs'
-import { openTab, startShopSite } from '../../support/amqp.mjs'
+import { rendererOf } from '../../support/system/processes.mjs'
+import { openTab, startShopSite } from '../../support/queues/amqp.mjs'
 
 const LIMIT = { timeout: 180_000 }
 

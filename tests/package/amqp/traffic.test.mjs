@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import amqplib from 'amqplib'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { defer, open, until } from '../../support/node.mjs'
-import { Stomp } from '../../support/stomp.mjs'
-import { ONE_BROKER } from '../../support/amqp.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
+import { ONE_BROKER } from '../../support/queues/amqp.mjs'
 
 /** @typedef {import('../../../www/js/queues/traffic-types.js').Recorded} Recorded */
 

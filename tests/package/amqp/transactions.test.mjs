@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
-import { Peer } from '../../support/amqp1/peer.mjs'
-import { fieldsOf, make } from '../../support/amqp1/values.mjs'
+import { Peer } from '../../support/queues/amqp1/peer.mjs'
+import { fieldsOf, make } from '../../support/queues/amqp1/values.mjs'
 import { defer, open } from '../../support/node.mjs'
-import { Stomp } from '../../support/stomp.mjs'
-import { client } from '../../support/queue-ports.mjs'
-import { ONE_BROKER, counts, numbers } from '../../support/amqp.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
+import { client } from '../../support/queues/queue-ports.mjs'
+import { ONE_BROKER, counts, numbers } from '../../support/queues/amqp.mjs'
 
 const TOO_LARGE = /at most 14000 acknowledgements and copies/
 const names = numbers(100)

@@ -1,6 +1,6 @@
 // The apps for the bundlers: files, and the command that a person would run.
 import { readFile } from 'node:fs/promises'
-import { samplesOf } from '../../support/markdown.mjs'
+import { samplesOf } from '../../support/project/markdown.mjs'
 import { fromRoot } from '../../support/browser.mjs'
 import { NEXT_OFFLINE, STRICT_POLICY } from './tools.mjs'
 

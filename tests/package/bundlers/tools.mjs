@@ -6,8 +6,8 @@ import { cp, mkdir, mkdtemp, readFile, rename, rm, stat, writeFile } from 'node:
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { defer, fromRoot, until } from '../../support/browser.mjs'
-import { freePorts } from '../../support/ports.mjs'
-import { run as runProgram } from '../../support/run.mjs'
+import { freePorts } from '../../support/network/ports.mjs'
+import { run as runProgram } from '../../support/system/run.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

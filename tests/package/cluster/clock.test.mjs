@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { openAfterSleep, sleep } from '../../support/sleep.mjs'
+import { openAfterSleep, sleep } from '../../support/system/sleep.mjs'
 
 const HOUR = 3_600_000
 

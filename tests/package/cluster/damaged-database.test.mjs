@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { assertOnlyDamageIsLost, casesOf, optionsOf } from '../../support/damage-table.mjs'
+import { assertOnlyDamageIsLost, casesOf, optionsOf } from '../../support/storage/damage-table.mjs'
 import { fromRoot } from '../../support/node.mjs'
 import { nameOf } from '../../support/pages/cluster/damage.js'
 

@@ -4,7 +4,7 @@ import { cp } from 'node:fs/promises'
 import { test } from 'node:test'
 import { openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { goTo, openPage, picture, ready, says } from '../../support/page.mjs'
-import { startGenerator } from '../../support/services.mjs'
+import { startGenerator } from '../../support/playground/services.mjs'
 
 const QUOTA = 120_000_000
 

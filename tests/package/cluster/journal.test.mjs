@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ENGINES, openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
-import { killerOf } from '../../support/processes.mjs'
+import { killerOf } from '../../support/system/processes.mjs'
 import { openBlank } from './tools.mjs'
 
 const LONG = { timeout: 360_000 }

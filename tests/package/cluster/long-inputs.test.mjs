@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defer } from '../../support/node.mjs'
-import { api, listening } from '../../support/queue-ports.mjs'
-import { Raw, int, request, sized } from '../../support/raw-kafka.mjs'
-import { Schema, startRegistry } from '../../support/registry-wasm.mjs'
+import { api, listening } from '../../support/queues/queue-ports.mjs'
+import { Raw, int, request, sized } from '../../support/kafka/raw-kafka.mjs'
+import { Schema, startRegistry } from '../../support/registry/registry-wasm.mjs'
 
 const LONG = 'x'.repeat(30_000)
 const HUGE = 'x'.repeat(9_000_000)

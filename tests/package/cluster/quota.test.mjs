@@ -1,7 +1,7 @@
 // A cluster in IndexedDB opens, reads and deletes at a small quota, and without a broker whose database does not open.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { inTab, startRelease } from '../../support/releases.mjs'
+import { inTab, startRelease } from '../../support/storage/releases.mjs'
 import { ENGINES, defer, openChromium, startSite, until } from '../../support/browser.mjs'
 import { runPage } from '../../support/every-browser.mjs'
 import { openFirefox } from '../../support/firefox.mjs'

@@ -6,10 +6,10 @@ import { test } from 'node:test'
 import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { connectKafka } from '../../../dist/sdk/node.js'
-import { recordsOf } from '../../support/contents.mjs'
+import { recordsOf } from '../../support/storage/contents.mjs'
 import { PATIENT, defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { channelOf, counts, openShop, publish } from '../../support/amqp.mjs'
-import { scratch } from '../../support/folders.mjs'
+import { channelOf, counts, openShop, publish } from '../../support/queues/amqp.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
 
 const ALONE = { brokers: 1, config: {} }
 const SEEDED = Array.from({ length: 20 }, (_, n) => `order ${n}`)

@@ -1,7 +1,7 @@
 // A cluster keeps its settings and its data, whoever opens it.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { inTab, startRelease } from '../../support/releases.mjs'
+import { inTab, startRelease } from '../../support/storage/releases.mjs'
 import { openChromium } from '../../support/browser.mjs'
 import { VIEWS, openPage, ready } from '../../support/page.mjs'
 

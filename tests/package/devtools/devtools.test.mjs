@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { defer, fromRoot, startSite } from '../../support/browser.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { becomes, says } from '../../support/page.mjs'
-import { CSP, openApp, openSite } from '../../support/devtools.mjs'
+import { CSP, openApp, openSite } from '../../support/apps/devtools.mjs'
 
 test('the devtools and the elements do nothing on a server or in a simulated DOM', { tags: ['ci'] }, async (t) => {
   await import(fromRoot('dist/sdk/elements.js'))

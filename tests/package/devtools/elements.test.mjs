@@ -6,7 +6,7 @@ import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { defer, fromRoot } from '../../support/browser.mjs'
 import { becomes, says } from '../../support/page.mjs'
-import { CSP, openApp, openSite } from '../../support/devtools.mjs'
+import { CSP, openApp, openSite } from '../../support/apps/devtools.mjs'
 
 /**
  * @param {import('playwright-core').Page} page

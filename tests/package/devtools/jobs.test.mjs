@@ -1,6 +1,6 @@
 // What the devtools show of an app's jobs.
 import { test } from 'node:test'
-import { openApp, openSite } from '../../support/devtools.mjs'
+import { openApp, openSite } from '../../support/apps/devtools.mjs'
 
 test('the devtools count a delayed job, name a job’s file, and say what a search has not read', async (t) => {
   const { page, frame } = await openSite(t)

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { find } from '../../../scripts/lib/env.mjs'
 import { defer } from '../../support/defer.mjs'
-import { PYTHON_INSTALLS, installExample, run, start } from '../../support/examples.mjs'
+import { PYTHON_INSTALLS, installExample, run, start } from '../../support/apps/examples.mjs'
 import { untilWith } from '../../support/pages/until.js'
 
 const until = untilWith({ timeoutMs: 120_000, pauseMs: 200 })

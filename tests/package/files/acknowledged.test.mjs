@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { checkTopicFiles } from '../../../dist/sdk/node.js'
 import { openRegistry } from '../../../dist/sdk/registry.node.js'
-import { recordsOf } from '../../support/contents.mjs'
+import { recordsOf } from '../../support/storage/contents.mjs'
 import { open, sendTo, until } from '../../support/node.mjs'
 
 const ALONE = { brokers: 1, config: {} }

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { zipSync } from 'fflate'
 import { pack, unpack } from '../../../www/sdk/archive.js'
-import { capped } from '../../support/capped.mjs'
+import { capped } from '../../support/system/capped.mjs'
 
 const bytesOf = (text) => new TextEncoder().encode(text)
 const FILES = { 'a/one.log': bytesOf('one '.repeat(20)), 'a/empty': bytesOf(''), 'b/둘.txt': bytesOf('two') }

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { connectKafka, salvage } from '../../../dist/sdk/node.js'
-import { NOTHING, contentsOf } from '../../support/contents.mjs'
+import { NOTHING, contentsOf } from '../../support/storage/contents.mjs'
 import { defer, open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { channelOf, counts, drain, numbers, publish } from '../../support/amqp.mjs'
-import { filesIn, scratch, valuesOf } from '../../support/folders.mjs'
-import { client, serving } from '../../support/queue-ports.mjs'
+import { channelOf, counts, drain, numbers, publish } from '../../support/queues/amqp.mjs'
+import { filesIn, scratch, valuesOf } from '../../support/storage/folders.mjs'
+import { client, serving } from '../../support/queues/queue-ports.mjs'
 
 const ONE = { brokers: 1, config: {} }
 

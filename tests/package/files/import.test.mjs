@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { connectKafka, decodeBatches } from '../../../dist/sdk/node.js'
-import { startKafka } from '../../support/apache.mjs'
+import { startKafka } from '../../support/kafka/apache.mjs'
 import { defer, open, sendTo, until } from '../../support/node.mjs'
 
 /** @typedef {import('../../../dist/sdk/node.js').Kafka} Kafka */

@@ -4,9 +4,9 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { strFromU8, unzipSync } from 'fflate'
-import { contentsOf, recordsOf } from '../../support/contents.mjs'
+import { contentsOf, recordsOf } from '../../support/storage/contents.mjs'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { filesIn, scratch, valuesOf } from '../../support/folders.mjs'
+import { filesIn, scratch, valuesOf } from '../../support/storage/folders.mjs'
 import { flipped } from './tools.mjs'
 
 const EAGER = { brokers: 1, config: { 'log.cleaner.backoff.ms': 20, 'log.retention.check.interval.ms': 50 } }

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { NOTHING, contentsOf } from '../../support/contents.mjs'
+import { NOTHING, contentsOf } from '../../support/storage/contents.mjs'
 import { defer, open } from '../../support/node.mjs'
 
 const TOPICS = Array.from({ length: 40 }, (_, n) => `topic-${String(n).padStart(2, '0')}`)

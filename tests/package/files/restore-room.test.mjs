@@ -6,9 +6,9 @@ import { test } from 'node:test'
 import { serve } from '../../../scripts/serve.mjs'
 import { pack } from '../../../www/sdk/archive.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
-import { openInPage } from '../../support/jobs.mjs'
+import { openInPage } from '../../support/apps/jobs.mjs'
 import { defer, open, sendTo } from '../../support/node.mjs'
-import { scratch } from '../../support/folders.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
 
 const ALONE = { brokers: 1, config: {} }
 const MIB = 1 << 20

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
 import { checkTopicFiles } from '../../../dist/sdk/node.js'
-import { NOTHING, contentsOf, recordsOf } from '../../support/contents.mjs'
+import { NOTHING, contentsOf, recordsOf } from '../../support/storage/contents.mjs'
 import { defer, open, tabmq, until } from '../../support/node.mjs'
 
 /** @typedef {import('../../../dist/sdk/node.js').Cluster} Cluster */

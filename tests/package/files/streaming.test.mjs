@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
 import { connectKafka } from '../../../dist/sdk/node.js'
 import { defer, fromRoot, sendTo, tabmq, until } from '../../support/node.mjs'
-import { scratch } from '../../support/folders.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
 
 /** Of 1 MB each: more than the command and the sockets hold in memory. */
 const RECORDS = 60

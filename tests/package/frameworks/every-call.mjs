@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import * as amqp from '../../../dist/sdk/amqp.node.js'
 import * as jobs from '../../../dist/sdk/jobs.node.js'
 import * as tabmq from '../../../dist/sdk/node.js'
-import { read } from '../../support/markdown.mjs'
+import { read } from '../../support/project/markdown.mjs'
 import { temporaryProfile } from '../../support/browser.mjs'
 import { defer, until } from '../../support/node.mjs'
 

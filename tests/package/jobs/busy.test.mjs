@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { defer, openWholeChromium, startSite, until } from '../../support/browser.mjs'
-import { NONE, call, openInPage } from '../../support/jobs.mjs'
+import { NONE, call, openInPage } from '../../support/apps/jobs.mjs'
 import { openWebKit } from '../../support/webkit.mjs'
 
 const LIMIT = { timeout: 300_000 }

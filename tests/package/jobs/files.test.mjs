@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { openFirefox } from '../../support/firefox.mjs'
-import { NONE, call, openInPage, storedFiles } from '../../support/jobs.mjs'
+import { NONE, call, openInPage, storedFiles } from '../../support/apps/jobs.mjs'
 import { open } from '../../support/node.mjs'
 import { openOrdinaryWebKit, openWebKit } from '../../support/webkit.mjs'
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { call, openInPage } from '../../support/jobs.mjs'
-import { openAfterSleep, sleep } from '../../support/sleep.mjs'
+import { call, openInPage } from '../../support/apps/jobs.mjs'
+import { openAfterSleep, sleep } from '../../support/system/sleep.mjs'
 
 /** Runs in a Web Worker. A job's data is the address that it fetches. */
 function work(origin) {

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { RejectError } from '../../../dist/sdk/node.js'
-import { NONE } from '../../support/jobs.mjs'
+import { NONE } from '../../support/apps/jobs.mjs'
 import { open, until } from '../../support/node.mjs'
 
 const refusal = (status, seconds) => new Response('', { status, headers: seconds ? { 'retry-after': seconds } : {} })

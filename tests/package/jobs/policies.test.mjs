@@ -5,7 +5,7 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { RejectError } from '../../../dist/sdk/node.js'
 import { open, until } from '../../support/node.mjs'
-import { ONE_BROKER, channelOf, counts, publish } from '../../support/amqp.mjs'
+import { ONE_BROKER, channelOf, counts, publish } from '../../support/queues/amqp.mjs'
 
 const HOUR_MS = 3_600_000
 const everywhere = (/** @type {object} */ definition) => ({ policies: [{ name: 'all', pattern: '.*', definition }] })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { NONE, call, openInPage, storedFiles } from '../../support/jobs.mjs'
+import { NONE, call, openInPage, storedFiles } from '../../support/apps/jobs.mjs'
 import { seeded } from '../../support/seeded.mjs'
 
 const SEED = Number(process.env.SEED ?? 1)

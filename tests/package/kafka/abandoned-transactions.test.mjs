@@ -6,7 +6,7 @@ import { clientOf } from '../../../dist/sdk/node.js'
 import { PATIENT, defer, freePorts, kafkajs, open, sendTo, until } from '../../support/node.mjs'
 import { CLUSTER, LONG_MS, beginNote, committed, invoiceUntil } from '../../support/pages/tabs/invoicing.js'
 import { inProcess } from '../migrate/source-tools.mjs'
-import { scratch } from '../../support/folders.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
 
 /** @typedef {import('../../../dist/sdk/node.js').Cluster} Cluster */
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import original from 'kafkajs'
 import * as tabmq from '../../../dist/sdk/node.js'
-import { ANY_ACL, AUTHORIZER, acl, aclsOf } from '../../support/acls.mjs'
+import { ANY_ACL, AUTHORIZER, acl, aclsOf } from '../../support/kafka/acls.mjs'
 import { defer, kafkajs, open, sendTo, tabmq as command } from '../../support/node.mjs'
 
 const { AclOperationTypes, ResourcePatternTypes, connectKafka, logLevel, migrate, mirror } = tabmq

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open, sendTo } from '../../support/node.mjs'
-import { storedIn } from '../../support/stored.mjs'
+import { storedIn } from '../../support/storage/stored.mjs'
 
 const MIB = 1 << 20
 const SMALL_BUFFER = { bufferMemory: 1 << 16 }

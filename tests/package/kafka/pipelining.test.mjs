@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeBatches } from '../../../dist/sdk/node.js'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { storedIn } from '../../support/stored.mjs'
+import { storedIn } from '../../support/storage/stored.mjs'
 
 const VALUES = Array.from({ length: 12 }, (_, number) => String(number))
 

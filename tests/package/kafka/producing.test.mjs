@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Partitioners, decodeBatches, partitionOfKey } from '../../../dist/sdk/node.js'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { storedIn } from '../../support/stored.mjs'
+import { storedIn } from '../../support/storage/stored.mjs'
 
 const times = (count, make) => Array.from({ length: count }, (_, n) => make(n))
 const numbers = (count) => times(count, String)

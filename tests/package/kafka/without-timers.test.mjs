@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ConfigResourceTypes } from '../../../dist/sdk/node.js'
 import { open } from '../../support/node.mjs'
-import { withoutTimers } from '../../support/timers.mjs'
+import { withoutTimers } from '../../support/system/timers.mjs'
 
 const topic = 'orders'
 const LIMIT = { timeout: 30_000 }

@@ -5,9 +5,9 @@ import { once } from 'node:events'
 import { open } from 'node:fs/promises'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
-import { certificate } from '../../support/certificates.mjs'
+import { certificate } from '../../support/network/certificates.mjs'
 import { COMMAND, defer, until } from '../../support/node.mjs'
-import { channelOf, publish } from '../../support/amqp.mjs'
+import { channelOf, publish } from '../../support/queues/amqp.mjs'
 import { side } from '../../support/migrate/clusters.mjs'
 
 /**

@@ -6,10 +6,10 @@ import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import { gunzipSync } from 'node:zlib'
 import { connectKafka, migrate } from '../../../dist/sdk/node.js'
-import { contentsOf } from '../../support/contents.mjs'
+import { contentsOf } from '../../support/storage/contents.mjs'
 import { fromRoot, open, sendTo, until } from '../../support/node.mjs'
 import { flipped } from '../files/tools.mjs'
-import { contentsOf as filesOf, scratch } from '../../support/folders.mjs'
+import { contentsOf as filesOf, scratch } from '../../support/storage/folders.mjs'
 import { TMPDIR, inProcess, openOne, stateOf, temporaryFolders, valuesIn } from './source-tools.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

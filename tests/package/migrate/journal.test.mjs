@@ -5,9 +5,9 @@ import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { migrate } from '../../../dist/sdk/node.js'
-import { checkQueues } from '../../support/stored-queues.mjs'
+import { checkQueues } from '../../support/storage/stored-queues.mjs'
 import { defer, fromRoot, until } from '../../support/node.mjs'
-import { channelOf, counts, drain, numbers, publish } from '../../support/amqp.mjs'
+import { channelOf, counts, drain, numbers, publish } from '../../support/queues/amqp.mjs'
 import { side, withPolicy } from '../../support/migrate/clusters.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

@@ -10,9 +10,9 @@ import { addressOf, usualApiAddresses } from '../../../www/sdk/node/migrate/rabb
 import { MAIN, MORE, survivesKills } from '../../support/migrate/rabbitmq/cases.mjs'
 import { RERUNS, matchesAfterChanges } from '../../support/migrate/rabbitmq/reruns.mjs'
 import { apiOf, openSource } from '../../support/migrate/rabbitmq/setup.mjs'
-import { certificate } from '../../support/certificates.mjs'
+import { certificate } from '../../support/network/certificates.mjs'
 import { defer, open, until } from '../../support/node.mjs'
-import { serving } from '../../support/proxy.mjs'
+import { serving } from '../../support/network/proxy.mjs'
 
 const cluster = await createCluster({ brokers: 1, profile: 'lab' })
 after(() => cluster.close())

@@ -6,7 +6,7 @@ import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { recordsOf } from '../../support/contents.mjs'
+import { recordsOf } from '../../support/storage/contents.mjs'
 import { defer, fromRoot, open } from '../../support/node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

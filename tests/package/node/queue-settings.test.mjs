@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { defer, open, socketTo, until } from '../../support/node.mjs'
-import { Stomp } from '../../support/stomp.mjs'
-import { api, client, fileOf, serving } from '../../support/queue-ports.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
+import { api, client, fileOf, serving } from '../../support/queues/queue-ports.mjs'
 
 const ONE_BROKER = { brokers: 1, config: {} }
 const STREAM = { 'x-queue-type': 'stream' }

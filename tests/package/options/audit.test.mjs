@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster, mirror } from '../../../dist/sdk/node.js'
 import { ATTACH, CLUSTER, PIPE } from '../../../www/sdk/node/cli/flags.js'
-import { read } from '../../support/markdown.mjs'
+import { read } from '../../support/project/markdown.mjs'
 import { open } from '../../support/node.mjs'
 import { documentedConfigs } from '../../support/options.mjs'
 

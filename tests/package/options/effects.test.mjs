@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka, decodeBatches, salvage } from '../../../dist/sdk/node.js'
-import { certificate } from '../../support/certificates.mjs'
+import { certificate } from '../../support/network/certificates.mjs'
 import { defer, freePorts, gateway, open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { scratch } from '../../support/folders.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
 import { configsOf } from '../../support/options.mjs'
 
 test('options of clients', { timeout: 240_000 }, async (t) => {

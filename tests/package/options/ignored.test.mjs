@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { connectKafka } from '../../../dist/sdk/node.js'
-import { sectionOf, spansOf } from '../../support/markdown.mjs'
+import { sectionOf, spansOf } from '../../support/project/markdown.mjs'
 import { open, until } from '../../support/node.mjs'
 import { documentedConfigs, entriesOf, warningsOf } from '../../support/options.mjs'
 

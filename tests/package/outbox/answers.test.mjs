@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { joinCluster } from '../../../dist/sdk/node.js'
 import { defer, sendTo, until } from '../../support/node.mjs'
-import { NEVER, PAGE, fakeServer, leftIn, quietCluster, serve } from '../../support/outbox.mjs'
+import { NEVER, PAGE, fakeServer, leftIn, quietCluster, serve } from '../../support/apps/outbox.mjs'
 
 const HTML = { 'content-type': 'text/html; charset=utf-8' }
 const LOGIN = { location: '/login' }

@@ -8,7 +8,7 @@ import { request as undici } from 'undici'
 import { RejectError } from '../../../www/sdk/base/errors.js'
 import { judge } from '../../../www/sdk/delivery/answer.js'
 import { until } from '../../support/node.mjs'
-import { PAGE, serve } from '../../support/outbox.mjs'
+import { PAGE, serve } from '../../support/apps/outbox.mjs'
 
 const POLICY = { name: 'send', isFinal: (status) => [400, 409, 422].includes(status) }
 const JSON_TYPE = 'application/json'

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AssignerProtocol, RejectError, logLevel } from '../../../dist/sdk/node.js'
 import { defer, open, sendTo, until } from '../../support/node.mjs'
-import { NEVER, fakeServer, withCode } from '../../support/outbox.mjs'
+import { NEVER, fakeServer, withCode } from '../../support/apps/outbox.mjs'
 
 const topic = 'notes'
 const CONFIG = { 'group.initial.rebalance.delay.ms': 0 }

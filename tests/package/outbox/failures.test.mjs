@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sendTo, until } from '../../support/node.mjs'
-import { NEVER, fakeServer, leftIn, quietCluster, withCode } from '../../support/outbox.mjs'
+import { NEVER, fakeServer, leftIn, quietCluster, withCode } from '../../support/apps/outbox.mjs'
 
 /** @param {import('../../../dist/sdk/node.js').Upstream} outbox */
 const failedValues = async (outbox) => (await outbox.failed()).map(({ value }) => value?.text())

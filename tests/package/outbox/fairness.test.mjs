@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { defer, until } from '../../support/node.mjs'
-import { NEVER, quietCluster } from '../../support/outbox.mjs'
+import { NEVER, quietCluster } from '../../support/apps/outbox.mjs'
 
 const topic = 'orders'
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logLevel } from '../../../dist/sdk/node.js'
 import { sendTo, until } from '../../support/node.mjs'
-import { NEVER, fakeServer, quietCluster, withCode } from '../../support/outbox.mjs'
+import { NEVER, fakeServer, quietCluster, withCode } from '../../support/apps/outbox.mjs'
 
 const FROM_SERVER = { __upstream: 'false' }
 

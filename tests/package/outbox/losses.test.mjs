@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sendTo, until } from '../../support/node.mjs'
 import { configsOf, entriesOf } from '../../support/options.mjs'
-import { NEVER, fakeServer, leftIn, quietCluster, withCode } from '../../support/outbox.mjs'
+import { NEVER, fakeServer, leftIn, quietCluster, withCode } from '../../support/apps/outbox.mjs'
 
 const topic = 'orders'
 const DELETED = withCode('outboxTopicDeleted')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { until } from '../../support/node.mjs'
-import { NEVER, fakeServer, quietCluster, withCode } from '../../support/outbox.mjs'
+import { NEVER, fakeServer, quietCluster, withCode } from '../../support/apps/outbox.mjs'
 
 const QUICK = { initialRetryTime: 5, maxRetryTime: 20 }
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { migrate, mirror, salvage } from '../../../dist/sdk/node.js'
-import { scratch } from '../../support/folders.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
 import { open, sendTo, until } from '../../support/node.mjs'
 import { configsOf, entriesOf } from '../../support/options.mjs'
-import { NEVER, leftIn, quietCluster } from '../../support/outbox.mjs'
+import { NEVER, leftIn, quietCluster } from '../../support/apps/outbox.mjs'
 
-/** @typedef {import('../../support/outbox.mjs').Cluster} Cluster */
+/** @typedef {import('../../support/apps/outbox.mjs').Cluster} Cluster */
 
 const LIMIT = 'internal.compaction.limit'
 const CONFIG = { 'group.initial.rebalance.delay.ms': 0, 'log.cleaner.backoff.ms': 20 }

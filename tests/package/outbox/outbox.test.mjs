@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { NEVER, fakeServer, leftIn, quietCluster, withCode } from '../../support/outbox.mjs'
+import { NEVER, fakeServer, leftIn, quietCluster, withCode } from '../../support/apps/outbox.mjs'
 
 for (const how of ['deleteTopics', 'reset'])
   for (const isLate of [false, true])

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { decodeBatches, joinCluster } from '../../../dist/sdk/node.js'
 import { seeded } from '../../support/seeded.mjs'
 import { defer, until } from '../../support/node.mjs'
-import { PAGE, quietCluster, serve } from '../../support/outbox.mjs'
+import { PAGE, quietCluster, serve } from '../../support/apps/outbox.mjs'
 
 const ROUNDS = 5
 const RECORDS = 12

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { joinCluster, logLevel } from '../../../dist/sdk/node.js'
 import { seeded } from '../../support/seeded.mjs'
 import { defer, until } from '../../support/node.mjs'
-import { fakeServer, quietCluster } from '../../support/outbox.mjs'
+import { fakeServer, quietCluster } from '../../support/apps/outbox.mjs'
 
 const STEPS = 60
 const KEYS = 6

@@ -1,8 +1,8 @@
 // Avro's schemas and records. tests/clients/registry/avro compares them with Java's.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { randomPair } from '../../support/avro-pairs.mjs'
-import { schemaFormat, unlessRefused } from '../../support/schema-format.mjs'
+import { randomPair } from '../../support/registry/avro-pairs.mjs'
+import { schemaFormat, unlessRefused } from '../../support/registry/schema-format.mjs'
 import { seeded } from '../../support/seeded.mjs'
 
 const { parse, parseText, problems, ids } = schemaFormat('AVRO')

@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { inspect } from 'node:util'
 import { seeded } from '../../support/seeded.mjs'
 import { QUICK, SLOW } from './fuzz/bombs.mjs'
-import { Schema, memory, readable, startRegistry } from '../../support/registry-wasm.mjs'
+import { Schema, memory, readable, startRegistry } from '../../support/registry/registry-wasm.mjs'
 import { mutator } from './fuzz/mutate.mjs'
 import { SEEDS } from './fuzz/seeds.mjs'
 

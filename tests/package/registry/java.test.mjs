@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { Schema, startRegistry } from '../../support/registry-wasm.mjs'
+import { Schema, startRegistry } from '../../support/registry/registry-wasm.mjs'
 import { field, proto3 } from './protobuf/samples.mjs'
 
 const proto = (schema) => ({ schemaType: 'PROTOBUF', schema })

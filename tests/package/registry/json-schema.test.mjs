@@ -1,7 +1,7 @@
 // Schemas of the type JSON: which are valid, and which changes are compatible.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { schemaFormat, unlessRefused } from '../../support/schema-format.mjs'
+import { schemaFormat, unlessRefused } from '../../support/registry/schema-format.mjs'
 import { seeded } from '../../support/seeded.mjs'
 
 const { parse, parseText, problems, ids } = schemaFormat('JSON')

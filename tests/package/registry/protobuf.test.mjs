@@ -1,7 +1,7 @@
 // Protobuf in the registry: text and descriptors, imports, compatibility and records.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Schema, readable, startRegistry } from '../../support/registry-wasm.mjs'
+import { Schema, readable, startRegistry } from '../../support/registry/registry-wasm.mjs'
 import { field, legacy, order, proto3 } from './protobuf/samples.mjs'
 
 const parse = (text, ...imports) => new Schema('PROTOBUF', text, imports)

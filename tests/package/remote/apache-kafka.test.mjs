@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka, createCluster, logLevel, mirror } from '../../../dist/sdk/node.js'
-import { startKafka } from '../../support/apache.mjs'
+import { startKafka } from '../../support/kafka/apache.mjs'
 import { defer, until } from '../../support/node.mjs'
 
 test(

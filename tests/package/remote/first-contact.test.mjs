@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka } from '../../../dist/sdk/node.js'
 import { open } from '../../support/node.mjs'
-import { pass, serving } from '../../support/proxy.mjs'
+import { pass, serving } from '../../support/network/proxy.mjs'
 
-/** @typedef {import('../../support/proxy.mjs').Socket} Socket */
+/** @typedef {import('../../support/network/proxy.mjs').Socket} Socket */
 
 const API_VERSIONS = 18
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka, logLevel } from '../../../dist/sdk/node.js'
-import { startKafkaWithLogins } from '../../support/apache.mjs'
-import { ALICE, USERS, checkLogins, pipe, reach } from '../../support/logins.mjs'
+import { startKafkaWithLogins } from '../../support/kafka/apache.mjs'
+import { ALICE, USERS, checkLogins, pipe, reach } from '../../support/kafka/logins.mjs'
 import { sendTo, until } from '../../support/node.mjs'
 
 const SESSION_MS = 3000

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { createHmac, pbkdf2Sync } from 'node:crypto'
 import { test } from 'node:test'
 import { connectKafka } from '../../../dist/sdk/node.js'
-import { ALICE, pipe, reach } from '../../support/logins.mjs'
+import { ALICE, pipe, reach } from '../../support/kafka/logins.mjs'
 import { freePorts, open, until } from '../../support/node.mjs'
-import { pass, serving } from '../../support/proxy.mjs'
+import { pass, serving } from '../../support/network/proxy.mjs'
 
 const SASL_HANDSHAKE = 17
 const SASL_AUTHENTICATE = 36

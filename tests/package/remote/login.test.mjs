@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logLevel } from '../../../dist/sdk/node.js'
-import { certificate } from '../../support/certificates.mjs'
-import { ALICE, USERS, checkLogins, pipe, reach } from '../../support/logins.mjs'
+import { certificate } from '../../support/network/certificates.mjs'
+import { ALICE, USERS, checkLogins, pipe, reach } from '../../support/kafka/logins.mjs'
 import { freePorts, kafkajs, open, sendTo } from '../../support/node.mjs'
 
 const ONE = { brokers: 1, config: {} }

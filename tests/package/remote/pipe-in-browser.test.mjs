@@ -1,7 +1,7 @@
 // `npx tabmq pipe`: a page uses a Kafka cluster outside the browser.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ALICE, MECHANISMS, USERS } from '../../support/logins.mjs'
+import { ALICE, MECHANISMS, USERS } from '../../support/kafka/logins.mjs'
 import { gateway, kafkajs, open, tabmq } from '../../support/node.mjs'
 import { defer, openChromium, startSite, until } from '../../support/browser.mjs'
 

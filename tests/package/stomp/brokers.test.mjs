@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { open, until } from '../../support/node.mjs'
 import { bodiesOf } from '../../support/pages/queues/stompjs.js'
-import { stompjs } from '../../support/stompjs.mjs'
+import { stompjs } from '../../support/queues/stompjs.mjs'
 
 test(
   "the journal's leader is killed: the connection stays, and each receipt holds",

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
-import { Peer } from '../../support/amqp1/peer.mjs'
+import { Peer } from '../../support/queues/amqp1/peer.mjs'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { defer, gateway, open, socketTo, tabmq, until } from '../../support/node.mjs'
 import { EXCHANGED, bodiesOf, exchange } from '../../support/pages/queues/stompjs.js'
-import { Stomp } from '../../support/stomp.mjs'
-import { takenPort } from '../../support/queue-ports.mjs'
-import { ONE_BROKER, statusOf, stompjs } from '../../support/stompjs.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
+import { takenPort } from '../../support/queues/queue-ports.mjs'
+import { ONE_BROKER, statusOf, stompjs } from '../../support/queues/stompjs.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -7,8 +7,8 @@ import { openQueues, webSocketFactory } from '../../../dist/sdk/amqp.node.js'
 import { StompFrames } from '../../../www/sdk/node/ports/queues/stomp-frames.js'
 import { defer, open, until } from '../../support/node.mjs'
 import { bodiesOf } from '../../support/pages/queues/stompjs.js'
-import { Stomp } from '../../support/stomp.mjs'
-import { ONE_BROKER, stompjs } from '../../support/stompjs.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
+import { ONE_BROKER, stompjs } from '../../support/queues/stompjs.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openQueues, webSocketFactory } from '../../../dist/sdk/amqp.node.js'
 import { open, until } from '../../support/node.mjs'
 import { EXCHANGED, exchange } from '../../support/pages/queues/stompjs.js'
-import { ONE_BROKER, stompjs } from '../../support/stompjs.mjs'
+import { ONE_BROKER, stompjs } from '../../support/queues/stompjs.mjs'
 
 test("a cluster's factory opens the queues whenever they are closed, until the cluster closes", async (t) => {
   const cluster = await open(t, ONE_BROKER)

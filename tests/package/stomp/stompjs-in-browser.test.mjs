@@ -5,7 +5,7 @@ import { openChromium } from '../../support/browser.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { open } from '../../support/node.mjs'
 import { EXCHANGED } from '../../support/pages/queues/stompjs.js'
-import { ONE_BROKER, startStompSite } from '../../support/stompjs.mjs'
+import { ONE_BROKER, startStompSite } from '../../support/queues/stompjs.mjs'
 
 const LIMIT = { timeout: 240_000 }
 

@@ -8,9 +8,9 @@ import { TabmqListenError, TabmqOptionError } from '../../../dist/sdk/node.js'
 import { StompFrames } from '../../../www/sdk/node/ports/queues/stomp-frames.js'
 import { defer, freePorts, open, until } from '../../support/node.mjs'
 import { EXCHANGED, bodiesOf, exchange } from '../../support/pages/queues/stompjs.js'
-import { frameOf } from '../../support/stomp.mjs'
-import { takenPort } from '../../support/queue-ports.mjs'
-import { ONE_BROKER, statusOf, stompjs } from '../../support/stompjs.mjs'
+import { frameOf } from '../../support/queues/stomp.mjs'
+import { takenPort } from '../../support/queues/queue-ports.mjs'
+import { ONE_BROKER, statusOf, stompjs } from '../../support/queues/stompjs.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium } from '../../support/browser.mjs'
-import { startRelease } from '../../support/releases.mjs'
-import { LIMIT, adding, album, closes, freeze, hasAll, queued } from '../../support/updates.mjs'
+import { startRelease } from '../../support/storage/releases.mjs'
+import { LIMIT, adding, album, closes, freeze, hasAll, queued } from '../../support/apps/updates.mjs'
 
 async function tabsOf(t) {
   const site = await startRelease(t)

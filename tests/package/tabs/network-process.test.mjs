@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { samplesOf } from '../../support/markdown.mjs'
+import { samplesOf } from '../../support/project/markdown.mjs'
 import { openOrdinaryWebKit } from '../../support/webkit.mjs'
 
 const LIMIT = { timeout: 300_000 }

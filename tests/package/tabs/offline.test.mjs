@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium, until } from '../../support/browser.mjs'
-import { ONE_BROKER, openTab } from '../../support/amqp.mjs'
+import { ONE_BROKER, openTab } from '../../support/queues/amqp.mjs'
 
 const LIMIT = { timeout: 180_000 }
 const STRICT = { 'content-security-policy': "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'" }

@@ -1,7 +1,7 @@
 // A tab that opens a running cluster gets the settings that it asks for, and older tabs don't turn them back.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { inTab, startRelease } from '../../support/releases.mjs'
+import { inTab, startRelease } from '../../support/storage/releases.mjs'
 import { openChromium } from '../../support/browser.mjs'
 
 const LONG = { timeout: 120_000 }

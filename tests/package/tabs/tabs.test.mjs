@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { until } from '../../support/browser.mjs'
-import { rendererOf } from '../../support/processes.mjs'
+import { rendererOf } from '../../support/system/processes.mjs'
 import {
   checkRecords,
   createOrders,

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { PACKAGE_VERSION, isNewer } from '../../../www/sdk/base/versions.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
-import { scratch } from '../../support/folders.mjs'
-import { samplesOf } from '../../support/markdown.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
+import { samplesOf } from '../../support/project/markdown.mjs'
 import { picture, says } from '../../support/page.mjs'
 import {
   LIMIT,
@@ -17,7 +17,7 @@ import {
   hasAll,
   testFrozenTabsOf,
   testUpdateFrom,
-} from '../../support/updates.mjs'
+} from '../../support/apps/updates.mjs'
 
 // As texts, these are in the opposite order.
 const NEXT = '99.0.0'

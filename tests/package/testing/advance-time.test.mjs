@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { Stomp } from '../../support/stomp.mjs'
-import { client } from '../../support/queue-ports.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
+import { client } from '../../support/queues/queue-ports.mjs'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE

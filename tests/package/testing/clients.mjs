@@ -5,7 +5,7 @@ import { Client } from '@stomp/stompjs'
 import amqplib from 'amqplib'
 import rhea from 'rhea'
 import { webSocketFactory } from '../../../dist/sdk/amqp.node.js'
-import { java } from '../../support/activemq.mjs'
+import { java } from '../../support/queues/activemq.mjs'
 import { defer } from '../../support/node.mjs'
 
 const CLOSED = 'the connection has closed'

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka } from '../../../dist/sdk/node.js'
 import { openRegistry } from '../../../dist/sdk/registry.node.js'
-import { recordsOf } from '../../support/contents.mjs'
+import { recordsOf } from '../../support/storage/contents.mjs'
 import { PATIENT, defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
-import { scratch } from '../../support/folders.mjs'
+import { scratch } from '../../support/storage/folders.mjs'
 
 const KEEP = { keepDefinitions: true }
 const LONG = { timeout: 120_000 }

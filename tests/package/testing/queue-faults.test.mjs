@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
-import { lacksJava } from '../../support/activemq.mjs'
+import { lacksJava } from '../../support/queues/activemq.mjs'
 import { defer, open, until } from '../../support/node.mjs'
-import { Stomp } from '../../support/stomp.mjs'
-import { client } from '../../support/queue-ports.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
+import { client } from '../../support/queues/queue-ports.mjs'
 import { CLIENTS } from './clients.mjs'
 
 const DELAY_MS = 150

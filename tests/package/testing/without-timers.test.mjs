@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import amqplib from 'amqplib'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, open } from '../../support/node.mjs'
-import { withoutTimers } from '../../support/timers.mjs'
+import { withoutTimers } from '../../support/system/timers.mjs'
 
 const LIMIT = { timeout: 60_000 }
 const MINUTE = 60_000

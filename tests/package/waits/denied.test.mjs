@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka, logLevel } from '../../../dist/sdk/node.js'
-import { AUTHORIZER, acl } from '../../support/acls.mjs'
+import { AUTHORIZER, acl } from '../../support/kafka/acls.mjs'
 import { defer, kafkajs, open, until } from '../../support/node.mjs'
 import { join, outlasts } from './tools.mjs'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { openInPage } from '../../support/jobs.mjs'
+import { openInPage } from '../../support/apps/jobs.mjs'
 import { outlasts } from './tools.mjs'
 
 test('a joined tab waits for a chain from Kafka to a job, without opening the queues', async (t) => {

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { clientOf, connectKafka } from '../../../dist/sdk/node.js'
 import { clientsOf } from '../../../src/api/web/clients.js'
 import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
-import { ONE_BROKER } from '../../support/amqp.mjs'
+import { ONE_BROKER } from '../../support/queues/amqp.mjs'
 import { gated, join, outlasts, refusalOf, spotsOf } from './tools.mjs'
 
 async function withOrders(t, topics = ['orders']) {

@@ -6,8 +6,8 @@ import { Worker } from 'node:worker_threads'
 import amqplib from 'amqplib'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, open, sendTo } from '../../support/node.mjs'
-import { withoutTimers } from '../../support/timers.mjs'
-import { ONE_BROKER } from '../../support/amqp.mjs'
+import { withoutTimers } from '../../support/system/timers.mjs'
+import { ONE_BROKER } from '../../support/queues/amqp.mjs'
 import { gated, outlasts } from './tools.mjs'
 
 /** @import { TestContext } from 'node:test' */

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { openJobs } from '../../../dist/sdk/jobs.node.js'
 import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'
-import { Stomp } from '../../support/stomp.mjs'
-import { ONE_BROKER, publish } from '../../support/amqp.mjs'
+import { Stomp } from '../../support/queues/stomp.mjs'
+import { ONE_BROKER, publish } from '../../support/queues/amqp.mjs'
 import { channelTo, gated, join, outlasts } from './tools.mjs'
 
 test('a consumer that starts at the end is ready only when it has found the end', async (t) => {

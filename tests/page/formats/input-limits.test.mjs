@@ -2,7 +2,7 @@
 // slow code.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { capped } from '../../support/capped.mjs'
+import { capped } from '../../support/system/capped.mjs'
 
 const FILES = { files: './tests/page/formats/files.mjs' }
 const LINKS = { packed: './www/js/formats/packed-text.js', zlib: 'node:zlib', i18n: './www/js/i18n/index.js' }

@@ -20,7 +20,7 @@ import {
   shows,
   standSideBySide,
 } from './tools.mjs'
-import { wording } from '../../support/catalogues.mjs'
+import { wording } from '../../support/playground/catalogues.mjs'
 
 shareRenderer('lab')
 

@@ -6,10 +6,10 @@ import { pack } from '../../../www/js/formats/packed-text.js'
 import en from '../../../www/js/i18n/en.js'
 import { CHAPTERS, LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { withSources } from '../../support/bundle.mjs'
+import { withSources } from '../../support/playground/bundle.mjs'
 import { becomes, picture, says, violations, visit } from '../../support/page.mjs'
 import { endOf, fromMenu, lessonOf, now, overflows, reaches, shows, withFewFrames } from './tools.mjs'
-import { wording } from '../../support/catalogues.mjs'
+import { wording } from '../../support/playground/catalogues.mjs'
 
 /** The statements about Kafka, in their order. */
 const OF_KAFKA = [

@@ -5,7 +5,7 @@ import { pack } from '../../../www/js/formats/packed-text.js'
 import { MOTION, openChromium, startSite, until } from '../../support/browser.mjs'
 import { nativeDigests, now, overflows, reaches, scrub } from './tools.mjs'
 import { becomes, picture, saved, says, violations, visit } from '../../support/page.mjs'
-import { wording } from '../../support/catalogues.mjs'
+import { wording } from '../../support/playground/catalogues.mjs'
 
 const COMMANDS = [
   { do: 'topic', topic: 'orders' },

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LESSONS } from '../../../www/js/lab/course.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { lab } from '../../support/lab-wasm.mjs'
+import { lab } from '../../support/playground/lab-wasm.mjs'
 import { becomes, visit } from '../../support/page.mjs'
 import { endOf, lessonOf } from './tools.mjs'
 

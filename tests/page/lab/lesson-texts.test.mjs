@@ -9,7 +9,7 @@ import { LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
 import { LAYERS, layersAt, messageNames } from '../../../www/js/lab/lesson-format.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, saved, violations, visit } from '../../support/page.mjs'
-import { CATALOGUES } from '../../support/catalogues.mjs'
+import { CATALOGUES } from '../../support/playground/catalogues.mjs'
 
 const read = (path) => readFileSync(fromRoot(path), 'utf8')
 const COURSE = Object.fromEntries(LESSONS.map((id) => [id, JSON.parse(read(`www/lessons/${id}.json`))]))

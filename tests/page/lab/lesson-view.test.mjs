@@ -5,10 +5,10 @@ import { test } from 'node:test'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import { SHORT_PATH } from '../../../www/js/lab/course.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
-import { withSources } from '../../support/bundle.mjs'
+import { withSources } from '../../support/playground/bundle.mjs'
 import { becomes, says, violations, visit } from '../../support/page.mjs'
 import { fromMenu, overflows } from './tools.mjs'
-import { wording } from '../../support/catalogues.mjs'
+import { wording } from '../../support/playground/catalogues.mjs'
 
 const lessonOf = (id) => JSON.parse(readFileSync(fromRoot(`www/lessons/${id}.json`), 'utf8'))
 

@@ -12,10 +12,10 @@ import * as ofQueues from '../../../www/js/lab/queues/commands.js'
 import { defer } from '../../support/defer.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
-import { CATALOGUES, wording } from '../../support/catalogues.mjs'
+import { CATALOGUES, wording } from '../../support/playground/catalogues.mjs'
 import { fromMenu, lessonOf, nativeDigests, openStatement, overflows, shows, withFewFrames } from './tools.mjs'
 import { becomes, picture, saved, says, violations, visit } from '../../support/page.mjs'
-import { offered } from '../../support/lab-wasm.mjs'
+import { offered } from '../../support/playground/lab-wasm.mjs'
 
 const en = CATALOGUES.en.glossary
 const ko = CATALOGUES.ko.glossary

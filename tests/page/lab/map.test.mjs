@@ -7,7 +7,7 @@ import { scriptOf } from '../../../www/js/setups/lab-script.js'
 import { LabGraphBuilder } from '../../../www/js/views/lab/graph-builder.js'
 import { says, violations } from '../../support/page.mjs'
 import { now, open, overflows, reaches, scrub } from './tools.mjs'
-import { lab } from '../../support/lab-wasm.mjs'
+import { lab } from '../../support/playground/lab-wasm.mjs'
 
 await setLanguage('en')
 await addTexts('lab-setup')

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { defer, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
-import { wording } from '../../support/catalogues.mjs'
+import { wording } from '../../support/playground/catalogues.mjs'
 
 /**
  * The site as `scripts/build.mjs quick dist page` leaves it.

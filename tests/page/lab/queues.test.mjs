@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { shareRenderer } from '../../support/browser.mjs'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { withSources } from '../../support/bundle.mjs'
+import { withSources } from '../../support/playground/bundle.mjs'
 import { becomes, saved, says, violations, visit } from '../../support/page.mjs'
 import {
   endOf,
@@ -21,7 +21,7 @@ import {
   shows,
   standSideBySide,
 } from './tools.mjs'
-import { wording } from '../../support/catalogues.mjs'
+import { wording } from '../../support/playground/catalogues.mjs'
 
 shareRenderer('lab')
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pack, unpack } from '../../../www/js/formats/packed-text.js'
-import { wording } from '../../support/catalogues.mjs'
-import { lab } from '../../support/lab-wasm.mjs'
+import { wording } from '../../support/playground/catalogues.mjs'
+import { lab } from '../../support/playground/lab-wasm.mjs'
 import { becomes, says, visit } from '../../support/page.mjs'
 import { open, reaches } from './tools.mjs'
 

@@ -8,7 +8,7 @@ import { SOURCES_AT, scriptOf } from '../../../www/js/setups/lab-script.js'
 import { systemsOf } from '../../../www/js/presets/systems.js'
 import { read } from '../../../www/js/setups/scenario.js'
 import { BROKERS_MAX } from '../../../www/js/state/clusters.js'
-import { lab } from '../../support/lab-wasm.mjs'
+import { lab } from '../../support/playground/lab-wasm.mjs'
 
 await setLanguage('en')
 await addTexts('lab-setup')

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { useCargoFolders } from '../../../scripts/lib/target.mjs'
 import { MOTION, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes } from '../../support/page.mjs'
-import { CATALOGUES } from '../../support/catalogues.mjs'
+import { CATALOGUES } from '../../support/playground/catalogues.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -5,7 +5,7 @@ import { commandsOf } from '../../../www/js/commands/index.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, closeDialogs, goTo, openPage, picture, says, switchTo } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
-import { linkMadeIn } from '../../support/exported-programs.mjs'
+import { linkMadeIn } from '../../support/playground/exported-programs.mjs'
 import { api } from './queues/queue-tools.mjs'
 
 const EDITOR = '[data-editor=code]'

@@ -5,7 +5,7 @@ import { openChromium, shareRenderer, startSite, until } from '../../support/bro
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
 import { add } from './queues/queue-tools.mjs'
-import { submit } from '../../support/forms.mjs'
+import { submit } from '../../support/playground/forms.mjs'
 
 shareRenderer('kafka')
 

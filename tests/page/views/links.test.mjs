@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { decode, encode, read, seal } from '../../../www/js/setups/scenario.js'
-import { RELEASES, since } from '../../support/releases.mjs'
+import { RELEASES, since } from '../../support/storage/releases.mjs'
 import { fromRoot, openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import {
   becomes,
@@ -17,7 +17,13 @@ import {
   violations,
   wholeLinkMadeIn,
 } from '../../support/page.mjs'
-import { linkIsOpen, linkMadeIn, runProgram, savedBy, startBroker } from '../../support/exported-programs.mjs'
+import {
+  linkIsOpen,
+  linkMadeIn,
+  runProgram,
+  savedBy,
+  startBroker,
+} from '../../support/playground/exported-programs.mjs'
 import { startApp } from './messages/message-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, shareRenderer, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
-import { services } from '../../support/services.mjs'
+import { services } from '../../support/playground/services.mjs'
 
 shareRenderer('kafka')
 

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { withOneBroker } from '../one-broker.mjs'
-import { startGenerator } from '../../support/services.mjs'
+import { startGenerator } from '../../support/playground/services.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CHARS_MAX, LINES_MAX, LINE_CHARS_MAX, Scrollback } from '../../../www/js/views/terminal/scrollback.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { read } from '../../support/markdown.mjs'
+import { read } from '../../support/project/markdown.mjs'
 import { VIEWS, becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 
 const SERVER = '--bootstrap-server localhost:9092'

@@ -1,6 +1,6 @@
 // Projects with Compose's rarer features, and what `docker compose config` makes of them. `make compare` checks that.
 import { join } from 'node:path'
-import { folderWith } from '../folders.mjs'
+import { folderWith } from '../storage/folders.mjs'
 
 const k = (keys = '', tag = '') => `services:\n  k: ${tag} { image: i, ${keys} }\n`
 const a = (value, keys = '', tag = '') => k(`environment: { A: ${value} }, ${keys}`, tag)

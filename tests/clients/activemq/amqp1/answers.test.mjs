@@ -1,6 +1,6 @@
 // tabmq answers the programs as ActiveMQ has. compare.mjs checks the recordings against ActiveMQ itself.
 import { test } from 'node:test'
-import { lacksJava } from '../../../support/activemq.mjs'
+import { lacksJava } from '../../../support/queues/activemq.mjs'
 import { replay } from '../../amqp1/program.mjs'
 import { startTabmq } from '../tabmq.mjs'
 import { FRAMES, QPID } from './program.mjs'

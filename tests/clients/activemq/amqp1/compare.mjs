@@ -1,7 +1,7 @@
 // `make compare`: runs raw frames, Qpid JMS and Spring Boot's AMQP starter with ActiveMQ and with tabmq. With UPDATE=1
 // it records ActiveMQ's answers anew.
 import { test } from 'node:test'
-import { startActiveMq } from '../../../support/activemq.mjs'
+import { startActiveMq } from '../../../support/queues/activemq.mjs'
 import { defer } from '../../../support/node.mjs'
 import { record, replay } from '../../amqp1/program.mjs'
 import { checkStarter } from '../../amqp1/spring/starters.mjs'

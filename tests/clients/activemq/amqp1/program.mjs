@@ -1,6 +1,6 @@
 // One program of raw frames and one for Qpid JMS, for ActiveMQ and for tabmq. The cases share a broker, but no
 // destination.
-import { java } from '../../../support/activemq.mjs'
+import { java } from '../../../support/queues/activemq.mjs'
 import { runCase } from '../../amqp1/program.mjs'
 import conversions from './cases/conversions.mjs'
 import links from './cases/links.mjs'

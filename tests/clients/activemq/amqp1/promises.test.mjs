@@ -1,7 +1,7 @@
 // What tabmq promises over AMQP 1.0 beyond ActiveMQ's recorded answers.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Peer, until } from '../../../support/amqp1/peer.mjs'
+import { Peer, until } from '../../../support/queues/amqp1/peer.mjs'
 import {
   UUID,
   bodyOf,
@@ -12,11 +12,11 @@ import {
   showMessage,
   types,
   uuid,
-} from '../../../support/amqp1/values.mjs'
+} from '../../../support/queues/amqp1/values.mjs'
 import { BARE, isIntact, simpleValues } from '../../amqp1/samples.mjs'
 import { warningsOf } from '../../../support/options.mjs'
 import { defer } from '../../../support/node.mjs'
-import { Stomp } from '../../../support/stomp.mjs'
+import { Stomp } from '../../../support/queues/stomp.mjs'
 import { startTabmq } from '../tabmq.mjs'
 
 const RESERVED = 'x-tabmq-amqp-1.0'

@@ -1,4 +1,4 @@
-<!-- The jars of ActiveMQ and Spring, for tests/support/activemq.mjs to copy. A profile chooses which. -->
+<!-- The jars of ActiveMQ and Spring, for tests/support/queues/activemq.mjs to copy. A profile chooses which. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>tabmq</groupId>

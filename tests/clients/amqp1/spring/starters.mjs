@@ -1,7 +1,7 @@
 // Runs an application for each of Spring Boot's starters for AMQP 1.0, and checks what it prints.
 import assert from 'node:assert/strict'
 import { fileURLToPath } from 'node:url'
-import { BRIEFLY, java } from '../../../support/activemq.mjs'
+import { BRIEFLY, java } from '../../../support/queues/activemq.mjs'
 
 const beside = (name) => fileURLToPath(new URL(name, import.meta.url))
 

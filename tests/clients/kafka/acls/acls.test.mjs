@@ -1,8 +1,8 @@
 // Restricted users get from tabmq what they get from Apache Kafka 4.4 (compare.mjs).
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { lacksJava } from '../../../support/activemq.mjs'
-import { API_KEYS } from '../../../support/kafka-wire/schemas.mjs'
+import { lacksJava } from '../../../support/queues/activemq.mjs'
+import { API_KEYS } from '../../../support/kafka/wire/schemas.mjs'
 import { open } from '../../../support/node.mjs'
 import { inTabmq } from './differences.mjs'
 import { mismatches, recorded } from './recorded.mjs'

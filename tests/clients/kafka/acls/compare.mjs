@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { startKafkaWithLogins } from '../../../support/apache.mjs'
+import { startKafkaWithLogins } from '../../../support/kafka/apache.mjs'
 import { resultFile } from '../../../support/browser.mjs'
 import { mismatches, record, recorded } from './recorded.mjs'
 import { SETUPS, play } from './setups.mjs'

@@ -1,10 +1,10 @@
 // A response as one line, without what differs between runs or has nothing to do with rights. Fields that are zero,
 // false, empty or null are left out.
 import { OPERATIONS } from './rights.mjs'
-import { NO_ID } from '../../../support/kafka-wire/codec.mjs'
-import { ERRORS } from '../../../support/kafka-wire/schemas.mjs'
+import { NO_ID } from '../../../support/kafka/wire/codec.mjs'
+import { ERRORS } from '../../../support/kafka/wire/schemas.mjs'
 
-/** @import { Value } from '../../../support/kafka-wire/codec.mjs' */
+/** @import { Value } from '../../../support/kafka/wire/codec.mjs' */
 
 /** @param {string} text */
 const words = (text) => new Set(text.split(/\s+/))

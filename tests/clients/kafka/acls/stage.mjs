@@ -2,9 +2,9 @@
 import { defer, until } from '../../../support/node.mjs'
 import { ANY_ACL, NOTHING, acls } from './rights.mjs'
 import { shown } from './shown.mjs'
-import { Client } from '../../../support/kafka-wire/client.mjs'
+import { Client } from '../../../support/kafka/wire/client.mjs'
 
-/** @import { Value } from '../../../support/kafka-wire/codec.mjs' */
+/** @import { Value } from '../../../support/kafka/wire/codec.mjs' */
 
 /**
  * @typedef {object} Answer

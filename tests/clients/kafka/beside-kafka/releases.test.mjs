@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { test } from 'node:test'
 import { ConfigResourceTypes, connectKafka, logLevel, mirror } from '../../../../dist/sdk/node.js'
-import { startKafka } from '../../../support/apache.mjs'
+import { startKafka } from '../../../support/kafka/apache.mjs'
 import { defer, open, sendTo, until } from '../../../support/node.mjs'
-import { pass, serving } from '../../../support/proxy.mjs'
+import { pass, serving } from '../../../support/network/proxy.mjs'
 
 /** @typedef {import('../../../../dist/sdk/node.js').RemoteKafka} RemoteKafka */
 

@@ -1,7 +1,7 @@
 // What Kafka's command line tools print about transactions, consumer groups (KIP-848) and share groups. See
 // compare.mjs.
 import { connectKafka } from '../../../../dist/sdk/node.js'
-import { startTools } from '../../../support/kafka-tools.mjs'
+import { startTools } from '../../../support/kafka/kafka-tools.mjs'
 import { until } from '../../../support/node.mjs'
 
 /**

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { startKafka } from '../../../support/apache.mjs'
+import { startKafka } from '../../../support/kafka/apache.mjs'
 import { fromRoot } from '../../../support/root.mjs'
 
 const run = promisify(execFile)

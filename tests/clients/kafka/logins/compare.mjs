@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { startKafkaWithLogins } from '../../../support/apache.mjs'
+import { startKafkaWithLogins } from '../../../support/kafka/apache.mjs'
 import { CONFIG, PROGRAMS, USERS, here } from './programs.mjs'
 
 test('logins at Apache Kafka end as recorded', async (t) => {

@@ -11,7 +11,7 @@ import {
   int,
   request,
   sized,
-} from '../../../support/raw-kafka.mjs'
+} from '../../../support/kafka/raw-kafka.mjs'
 
 const PLAIN = handshake('PLAIN')
 const SCRAM = handshake('SCRAM-SHA-256')

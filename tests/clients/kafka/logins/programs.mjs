@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { SCRIPT } from '../../../support/apache.mjs'
+import { SCRIPT } from '../../../support/kafka/apache.mjs'
 import { fromRoot, kafkajs } from '../../../support/node.mjs'
 import { conversations } from './conversations.mjs'
 

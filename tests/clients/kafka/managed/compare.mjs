@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ConfigResourceTypes, connectKafka, mirror } from '../../../../dist/sdk/node.js'
-import { startManagedKafka } from '../../../support/apache.mjs'
+import { startManagedKafka } from '../../../support/kafka/apache.mjs'
 import { defer, gateway, open, sendTo, until } from '../../../support/node.mjs'
 
-/** @typedef {import('../../../support/managed-kafka.mjs').Permission} Permission */
+/** @typedef {import('../../../support/kafka/managed-kafka.mjs').Permission} Permission */
 /** @typedef {Awaited<ReturnType<typeof connectKafka>>} Kafka */
 /** @typedef {Awaited<ReturnType<typeof open>>} Local */
 /**

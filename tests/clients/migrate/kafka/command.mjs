@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { COMMAND, defer, until } from '../../../support/node.mjs'
-import { LATE_TIER_UP } from '../../../support/v8-flags.mjs'
+import { LATE_TIER_UP } from '../../../support/system/v8-flags.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {import('./targets.mjs').Target} Target */

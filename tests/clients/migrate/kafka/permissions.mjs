@@ -1,9 +1,9 @@
 // The ACLs of the shop's migration, read from the tables of the docs, so that the test fails if these list too few.
 import assert from 'node:assert/strict'
-import { sectionOf, spansOf } from '../../../support/markdown.mjs'
+import { sectionOf, spansOf } from '../../../support/project/markdown.mjs'
 import { TOPICS } from './shop.mjs'
 
-/** @typedef {import('../../../support/managed-kafka.mjs').Permission} Permission */
+/** @typedef {import('../../../support/kafka/managed-kafka.mjs').Permission} Permission */
 
 const GROUPS = ['billing', 'ledger']
 /** Only these have configs. */

@@ -1,5 +1,5 @@
 // The two clusters that the shop is migrated to, behind one interface.
-import { startManagedKafka } from '../../../support/apache.mjs'
+import { startManagedKafka } from '../../../support/kafka/apache.mjs'
 import { open } from '../../../support/node.mjs'
 
 /**

@@ -1,7 +1,7 @@
 // Migrates from tabmq to RabbitMQ. `make compare` runs this.
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { startRabbitMq } from '../../../support/rabbitmq.mjs'
+import { startRabbitMq } from '../../../support/queues/rabbitmq.mjs'
 import { MAIN, MORE, survivesKills } from '../../../support/migrate/rabbitmq/cases.mjs'
 import { RERUNS, matchesAfterChanges } from '../../../support/migrate/rabbitmq/reruns.mjs'
 import { assertListed, bodies, numbers, setUp } from '../../../support/migrate/rabbitmq/setup.mjs'

@@ -3,7 +3,7 @@
 import { test } from 'node:test'
 import amqp from 'amqplib'
 import { defer } from '../../../support/node.mjs'
-import { startRabbitMq } from '../../../support/rabbitmq.mjs'
+import { startRabbitMq } from '../../../support/queues/rabbitmq.mjs'
 import { record, replay } from '../../amqp1/program.mjs'
 import { checkRabbitStarter, checkStarter, STARTER_QUEUES } from '../../amqp1/spring/starters.mjs'
 import { startTabmq } from '../stomp/tabmq.mjs'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import amqp from 'amqplib'
 import { runCase } from '../../amqp1/program.mjs'
-import { fieldsOf, make, sectionsOf, showPlain, types } from '../../../support/amqp1/values.mjs'
+import { fieldsOf, make, sectionsOf, showPlain, types } from '../../../support/queues/amqp1/values.mjs'
 import addresses from './cases/addresses.mjs'
 import connections from './cases/connections.mjs'
 import consuming from './cases/consuming.mjs'

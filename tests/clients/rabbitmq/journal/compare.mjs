@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { connectKafka } from '../../../../dist/sdk/node.js'
-import { CHANNEL_CLOSED, channelOf, drain, numbers, publish } from '../../../support/amqp.mjs'
-import { startKafka } from '../../../support/apache.mjs'
+import { CHANNEL_CLOSED, channelOf, drain, numbers, publish } from '../../../support/queues/amqp.mjs'
+import { startKafka } from '../../../support/kafka/apache.mjs'
 import { defer, until } from '../../../support/node.mjs'
 
 test('the queue server works with Apache Kafka', { timeout: 300_000 }, async (t) => {

@@ -1,10 +1,10 @@
 // Standby queue servers on Apache Kafka with three brokers, SASL and ACLs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CHANNEL_CLOSED, publish } from '../../../support/amqp.mjs'
-import { client, fileOf } from '../../../support/queue-ports.mjs'
-import { killRepeatedly, server } from '../../../support/standby.mjs'
-import { startManagedKafka } from '../../../support/apache.mjs'
+import { CHANNEL_CLOSED, publish } from '../../../support/queues/amqp.mjs'
+import { client, fileOf } from '../../../support/queues/queue-ports.mjs'
+import { killRepeatedly, server } from '../../../support/queues/standby.mjs'
+import { startManagedKafka } from '../../../support/kafka/apache.mjs'
 import { until } from '../../../support/node.mjs'
 
 const TOPIC = { topic: '__queues', allow: ['Create', 'DescribeConfigs', 'Read', 'Write', 'Delete'] }

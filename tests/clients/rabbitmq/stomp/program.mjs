@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 import amqp from 'amqplib'
 import { until } from '../../../support/node.mjs'
-import { Stomp } from '../../../support/stomp.mjs'
+import { Stomp } from '../../../support/queues/stomp.mjs'
 import { parsed } from '../../activemq/program.mjs'
 import acks from './cases/acks.mjs'
 import connections from './cases/connections.mjs'
@@ -121,7 +121,7 @@ async function runCase({ amqpUrl, managementUrl, stompUrl, stompWsUrl, settleMs,
   return lines
 }
 
-/** @param {import('../../../support/stomp.mjs').Frame} frame */
+/** @param {import('../../../support/queues/stomp.mjs').Frame} frame */
 function shown({ command, headers, body }) {
   const listed = Object.entries(headers).filter(([name]) => command !== 'ERROR' || name !== 'content-length')
   return `${command} ${listed

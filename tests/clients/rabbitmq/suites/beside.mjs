@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createCluster } from '../../../../dist/sdk/node.js'
-import { startRabbitMq } from '../../../support/rabbitmq.mjs'
+import { startRabbitMq } from '../../../support/queues/rabbitmq.mjs'
 
 const [broker, command] = process.argv.slice(2)
 // A warning in the middle of pytest's line would hide that test's outcome.

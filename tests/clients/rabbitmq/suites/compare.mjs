@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { test } from 'node:test'
-import { run } from '../../../support/run.mjs'
+import { run } from '../../../support/system/run.mjs'
 import { fromRoot, resultFile } from '../../../support/browser.mjs'
 import './rabbit-hole.mjs'
 

@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { chmod, cp, mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { createCluster } from '../../../../dist/sdk/node.js'
-import { run } from '../../../support/run.mjs'
+import { run } from '../../../support/system/run.mjs'
 import { fromRoot, resultFile } from '../../../support/browser.mjs'
-import { startRabbitMq } from '../../../support/rabbitmq.mjs'
+import { startRabbitMq } from '../../../support/queues/rabbitmq.mjs'
 
 const MODULE = 'github.com/michaelklishin/rabbit-hole/v3@v3.5.0'
 const FOLDER = fromRoot('target/suites/rabbit-hole-3.5.0')

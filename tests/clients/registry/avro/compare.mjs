@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
-import { BRIEFLY, jarsOf, lacksJava } from '../../../support/activemq.mjs'
+import { BRIEFLY, jarsOf, lacksJava } from '../../../support/queues/activemq.mjs'
 import { fromRoot } from '../../../support/root.mjs'
-import { schemaFormat, unlessRefused } from '../../../support/schema-format.mjs'
-import { randomPair } from '../../../support/avro-pairs.mjs'
+import { schemaFormat, unlessRefused } from '../../../support/registry/schema-format.mjs'
+import { randomPair } from '../../../support/registry/avro-pairs.mjs'
 
 const { parse, problems, ids } = schemaFormat('AVRO')
 const here = (file) => fromRoot(`tests/clients/registry/avro/${file}`)

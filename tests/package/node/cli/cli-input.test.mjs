@@ -6,9 +6,9 @@ import rhea from 'rhea'
 import { CLUSTER } from '../../../../www/sdk/node/cli/flags.js'
 import { TOOLS } from '../../../../www/sdk/tools/flags.js'
 import { freePorts, open, tabmq, until } from '../../../support/node.mjs'
-import { folderWith } from '../../../support/folders.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
 import { kafka } from '../../../support/compose/projects.mjs'
-import { api, client, fileOf, listening } from '../../../support/queue-ports.mjs'
+import { api, client, fileOf, listening } from '../../../support/queues/queue-ports.mjs'
 import { run } from './run-tool.mjs'
 
 /** @import { TestContext } from 'node:test' */

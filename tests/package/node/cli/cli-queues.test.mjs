@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { freePorts, gateway, open, tabmq, until } from '../../../support/node.mjs'
-import { HUNG_UP } from '../../../support/amqp.mjs'
-import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from '../../../support/queue-ports.mjs'
+import { HUNG_UP } from '../../../support/queues/amqp.mjs'
+import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from '../../../support/queues/queue-ports.mjs'
 
 const JSON_TEXT = JSON.stringify(
   { ...DEFINITIONS, parameters: [{ name: 'copy', component: 'federation-upstream' }] },

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { connectKafka, createCluster } from '../../../../dist/sdk/node.js'
 import { tabmq, until } from '../../../support/node.mjs'
 import { configsOf } from '../../../support/options.mjs'
-import { scratch } from '../../../support/folders.mjs'
+import { scratch } from '../../../support/storage/folders.mjs'
 
 test('a line that is removed from a config file stops applying, and kept configs are named', async (t) => {
   const dataDir = scratch(t)

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { buffer, text } from 'node:stream/consumers'
 import { COMMAND } from '../../../support/node.mjs'
-import { LATE_TIER_UP } from '../../../support/v8-flags.mjs'
+import { LATE_TIER_UP } from '../../../support/system/v8-flags.mjs'
 
 const AS_TERMINAL = '--import=data:text/javascript,process.stdout.isTTY=true'
 

@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { test } from 'node:test'
 import { defer, tabmq, until } from '../../../support/node.mjs'
-import { drain, publish } from '../../../support/amqp.mjs'
-import { api, client, fileOf, listening } from '../../../support/queue-ports.mjs'
+import { drain, publish } from '../../../support/queues/amqp.mjs'
+import { api, client, fileOf, listening } from '../../../support/queues/queue-ports.mjs'
 import { run } from './run-tool.mjs'
 
 /** One return of a delivery deletes a message of such a queue. */

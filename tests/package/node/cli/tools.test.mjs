@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { test } from 'node:test'
-import { certificate } from '../../../support/certificates.mjs'
+import { certificate } from '../../../support/network/certificates.mjs'
 import { freePorts, open, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { run } from './run-tool.mjs'
 

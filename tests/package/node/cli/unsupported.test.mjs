@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defer, kafkajs, socketTo, until } from '../../../support/node.mjs'
 import { askingAt, start } from '../compose/access-tools.mjs'
-import { folderWith } from '../../../support/folders.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
 import { kafka } from '../../../support/compose/projects.mjs'
 
 test("ACL requests get SECURITY_DISABLED, and a client of AMQP 1.0 on OpenWire's port gets a hint", async (t) => {

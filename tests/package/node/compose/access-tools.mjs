@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import amqplib from 'amqplib'
 import { WebSocket } from 'ws'
-import { Peer } from '../../../support/amqp1/peer.mjs'
+import { Peer } from '../../../support/queues/amqp1/peer.mjs'
 import { defer, kafkajs, socketTo, tabmq, until } from '../../../support/node.mjs'
-import { frameOf } from '../../../support/stomp.mjs'
+import { frameOf } from '../../../support/queues/stomp.mjs'
 
 /**
  * Runs the command on free ports. `at` has the address of each line of its table, or 'closed'.

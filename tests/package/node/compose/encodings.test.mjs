@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { connectKafka } from '../../../../dist/sdk/node.js'
-import { folderWith } from '../../../support/folders.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
 import { defer, tabmq, until } from '../../../support/node.mjs'
 import { plannedIn, withServices } from './tools.mjs'
 

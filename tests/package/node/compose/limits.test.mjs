@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import amqplib from 'amqplib'
 import { defer, tabmq, until } from '../../../support/node.mjs'
-import { folderWith } from '../../../support/folders.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
 import { withServices } from './tools.mjs'
 
 const rabbit = (args) => ({

@@ -8,7 +8,7 @@ import { planOf } from '../../../../www/sdk/node/config/plan.js'
 import { principalMapping } from '../../../../www/sdk/node/ports/kafka/principal-mapping.js'
 import { schemaRights } from '../../../../www/sdk/node/ports/registry/schema-rights.js'
 import { kafka } from '../../../support/compose/projects.mjs'
-import { folderWith } from '../../../support/folders.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
 import { planned, withServices } from './tools.mjs'
 
 const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { queueAccess } from '../../../../www/sdk/node/access.js'
-import { folderWith } from '../../../support/folders.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
 import { withServices } from './tools.mjs'
 
 /** The plan for a service that mounts these files at /conf. */

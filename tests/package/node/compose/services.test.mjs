@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createPrivateKey } from 'node:crypto'
 import { test } from 'node:test'
-import { certificate } from '../../../support/certificates.mjs'
+import { certificate } from '../../../support/network/certificates.mjs'
 import { kafka } from '../../../support/compose/projects.mjs'
 import { planned, withServices } from './tools.mjs'
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { configRefusal, initSync } from '../../../../dist/sdk/tabmq.js'
 import { planOf } from '../../../../www/sdk/node/config/plan.js'
 import { fromRoot } from '../../../support/node.mjs'
-import { folderWith } from '../../../support/folders.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
 
 initSync({ module: readFileSync(fromRoot('dist/sdk/tabmq_bg.wasm')) })
 

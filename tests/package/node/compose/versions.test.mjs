@@ -16,9 +16,9 @@ import {
   sendTomorrow,
   started,
   withChannel,
-} from '../../../support/versions.mjs'
+} from '../../../support/kafka/versions.mjs'
 import { defer, open, socketTo, tabmq, until } from '../../../support/node.mjs'
-import { scratch } from '../../../support/folders.mjs'
+import { scratch } from '../../../support/storage/folders.mjs'
 import { withServices } from './tools.mjs'
 
 const ONE_BROKER = { brokers: 1, config: {} }

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { openJobs } from '../../../../dist/sdk/jobs.node.js'
 import { connectKafka } from '../../../../dist/sdk/node.js'
-import { scratch, valuesOf } from '../../../support/folders.mjs'
+import { scratch, valuesOf } from '../../../support/storage/folders.mjs'
 import { defer, open, sendTo } from '../../../support/node.mjs'
-import { client } from '../../../support/queue-ports.mjs'
+import { client } from '../../../support/queues/queue-ports.mjs'
 
 /** Keeps each thread of the pool waiting for a pipe, which takes no processor time. Returns what ends that. */
 function occupyPool(t) {

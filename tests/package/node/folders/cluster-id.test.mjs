@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { ConfigResourceTypes, createCluster } from '../../../../dist/sdk/node.js'
 import { open } from '../../../support/node.mjs'
 import { configsOf } from '../../../support/options.mjs'
-import { scratch } from '../../../support/folders.mjs'
+import { scratch } from '../../../support/storage/folders.mjs'
 
 test('a new cluster gets the clusterId, and a stored one refuses another', async (t) => {
   const dataDir = scratch(t)

@@ -5,7 +5,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { migrate, salvage } from '../../../../dist/sdk/node.js'
-import { contentsOf, scratch, valuesOf } from '../../../support/folders.mjs'
+import { contentsOf, scratch, valuesOf } from '../../../support/storage/folders.mjs'
 import { open, sendTo } from '../../../support/node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

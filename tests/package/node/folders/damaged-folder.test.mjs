@@ -4,10 +4,10 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import * as tabmq from '../../../../dist/sdk/node.js'
-import { assertOnlyDamageIsLost, casesOf, optionsOf } from '../../../support/damage-table.mjs'
+import { assertOnlyDamageIsLost, casesOf, optionsOf } from '../../../support/storage/damage-table.mjs'
 import { open } from '../../../support/node.mjs'
 import { fill, nameOf, salvaged, served } from '../../../support/pages/cluster/damage.js'
-import { contentsOf, scratch, valuesOf } from '../../../support/folders.mjs'
+import { contentsOf, scratch, valuesOf } from '../../../support/storage/folders.mjs'
 
 /** The end of each kind's name, and a text in it. */
 const KINDS = {

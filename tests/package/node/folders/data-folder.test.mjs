@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { TabmqClusterInUseError, createCluster } from '../../../../dist/sdk/node.js'
 import { COMMAND, defer, fromRoot, kafkajs, open, sendTo, until } from '../../../support/node.mjs'
-import { contentsOf, filesIn, scratch, valuesOf } from '../../../support/folders.mjs'
-import { client } from '../../../support/queue-ports.mjs'
+import { contentsOf, filesIn, scratch, valuesOf } from '../../../support/storage/folders.mjs'
+import { client } from '../../../support/queues/queue-ports.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import workerThreads from 'node:worker_threads'
 import { FlushThreads } from '../../../../www/sdk/node/folder/flush-threads.js'
-import { folderWith } from '../../../support/folders.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
 import { defer } from '../../../support/node.mjs'
 
 const NOT_OPEN = 1_000_000

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { open } from '../../../support/node.mjs'
-import { scratch, valuesOf } from '../../../support/folders.mjs'
+import { scratch, valuesOf } from '../../../support/storage/folders.mjs'
 
 const PACKAGE = new URL('../../../../dist/sdk/node.js', import.meta.url)
 

@@ -7,7 +7,7 @@ import { connectKafka } from '../../../../dist/sdk/node.js'
 import { defer, open, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { configsOf } from '../../../support/options.mjs'
 import { refusalOf } from '../cli/refusal.mjs'
-import { scratch, valuesOf } from '../../../support/folders.mjs'
+import { scratch, valuesOf } from '../../../support/storage/folders.mjs'
 
 const ONE = { brokers: 1, config: {} }
 

@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { freePorts, kafkajs, open, sendTo, tabmq, until } from '../../../support/node.mjs'
-import { contentsOf, scratch } from '../../../support/folders.mjs'
+import { contentsOf, scratch } from '../../../support/storage/folders.mjs'
 
 /** The key and the start of the value of an abort marker. */
 const ABORT = Buffer.from([8, 0, 0, 0, 0, 12, 0, 0])

@@ -4,8 +4,8 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { open, sendTo, tabmq, until } from '../../../support/node.mjs'
-import { contentsOf, scratch, valuesOf } from '../../../support/folders.mjs'
-import { client } from '../../../support/queue-ports.mjs'
+import { contentsOf, scratch, valuesOf } from '../../../support/storage/folders.mjs'
+import { client } from '../../../support/queues/queue-ports.mjs'
 
 const cleanShutdowns = (dataDir) =>
   fs.readFileSync(join(dataDir, 'broker-1', 'index'), 'latin1').split('clean-shutdown').length - 1

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { createCluster, salvage } from '../../../../dist/sdk/node.js'
 import { kafkajs, open, sendTo, tabmq, until } from '../../../support/node.mjs'
-import { contentsOf, scratch, valuesOf } from '../../../support/folders.mjs'
+import { contentsOf, scratch, valuesOf } from '../../../support/storage/folders.mjs'
 
 const ONE = { brokers: 1, config: {} }
 

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { createCluster } from '../../../../dist/sdk/node.js'
 import { tryLock } from '../../../../www/sdk/node/folder/lock.js'
 import { defer, open, sendTo, tabmq } from '../../../support/node.mjs'
-import { filesIn, scratch } from '../../../support/folders.mjs'
+import { filesIn, scratch } from '../../../support/storage/folders.mjs'
 
 const ONE = { brokers: 1, config: {} }
 const UNIX = { skip: process.platform === 'win32' && 'modes and sockets are files on Unix only' }

@@ -9,7 +9,7 @@ import { defer, fromRoot, tabmq, until } from '../../../support/node.mjs'
 import { side, withPolicy } from '../../../support/migrate/clusters.mjs'
 import { inProcess } from '../../migrate/source-tools.mjs'
 import { configsOf, warningsOf } from '../../../support/options.mjs'
-import { scratch } from '../../../support/folders.mjs'
+import { scratch } from '../../../support/storage/folders.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {Awaited<ReturnType<typeof side>>} Side */

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { removeFile } from '../../../../www/sdk/node/folder/remove.js'
 import { rename } from '../../../../www/sdk/node/folder/rename.js'
 import { open, sendTo, tabmq, until } from '../../../support/node.mjs'
-import { scratch } from '../../../support/folders.mjs'
+import { scratch } from '../../../support/storage/folders.mjs'
 
 const remove = (path) => fs.rmSync(path, { recursive: true, maxRetries: 5 })
 const CHANGES = {

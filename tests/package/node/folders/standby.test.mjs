@@ -6,12 +6,12 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
-import { Peer } from '../../../support/amqp1/peer.mjs'
-import { bodyOf } from '../../../support/amqp1/values.mjs'
+import { Peer } from '../../../support/queues/amqp1/peer.mjs'
+import { bodyOf } from '../../../support/queues/amqp1/values.mjs'
 import { defer, freePorts, fromRoot, open, until } from '../../../support/node.mjs'
-import { CHANNEL_CLOSED, HUNG_UP, channelOf, counts, drain, publish, statesOf } from '../../../support/amqp.mjs'
-import { client, fileOf, take, takenPort } from '../../../support/queue-ports.mjs'
-import { killRepeatedly, server } from '../../../support/standby.mjs'
+import { CHANNEL_CLOSED, HUNG_UP, channelOf, counts, drain, publish, statesOf } from '../../../support/queues/amqp.mjs'
+import { client, fileOf, take, takenPort } from '../../../support/queues/queue-ports.mjs'
+import { killRepeatedly, server } from '../../../support/queues/standby.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 

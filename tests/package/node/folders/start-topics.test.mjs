@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs'
 import { test } from 'node:test'
 import { open, sendTo, until } from '../../../support/node.mjs'
 import { configsOf, entriesOf, warningsOf } from '../../../support/options.mjs'
-import { scratch } from '../../../support/folders.mjs'
+import { scratch } from '../../../support/storage/folders.mjs'
 
 /** Returns a function that starts the folder's cluster with some topics, calls `work`, and closes it. */
 function starter(t, brokers = 1, dataDir = scratch(t)) {

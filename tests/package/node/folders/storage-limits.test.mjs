@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { kafkajs, open, sendTo, until } from '../../../support/node.mjs'
-import { scratch, valuesOf } from '../../../support/folders.mjs'
+import { scratch, valuesOf } from '../../../support/storage/folders.mjs'
 
 const MIB = 1 << 20
 

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { connectKafka, createCluster } from '../../../../dist/sdk/node.js'
 import { COMMAND, defer, fromRoot, open, sendTo, until } from '../../../support/node.mjs'
-import { contentsOf, scratch, valuesOf } from '../../../support/folders.mjs'
-import { client } from '../../../support/queue-ports.mjs'
+import { contentsOf, scratch, valuesOf } from '../../../support/storage/folders.mjs'
+import { client } from '../../../support/queues/queue-ports.mjs'
 
 /**
  * Runs the command.

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { test } from 'node:test'
 import { TabmqOptionError } from '../../../../dist/sdk/node.js'
-import { toldAt, warningsOf } from '../../../support/listeners.mjs'
+import { toldAt, warningsOf } from '../../../support/kafka/listeners.mjs'
 import { PATIENT, defer, kafkajs, open, socketTo, until } from '../../../support/node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */

@@ -5,8 +5,8 @@ import { test } from 'node:test'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { TabmqListenError, TabmqOptionError } from '../../../../dist/sdk/node.js'
 import { freePorts, open, socketTo, until } from '../../../support/node.mjs'
-import { HUNG_UP } from '../../../support/amqp.mjs'
-import { api, client, listening, take, takenPort } from '../../../support/queue-ports.mjs'
+import { HUNG_UP } from '../../../support/queues/amqp.mjs'
+import { api, client, listening, take, takenPort } from '../../../support/queues/queue-ports.mjs'
 
 test('amqplib publishes and consumes through the port, until the cluster closes it with a reason', async (t) => {
   const { cluster, addresses, amqpUrl, managementUrl } = await listening(t)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../../../support/browser.mjs'
 import { gateway } from '../../../support/node.mjs'
-import { api, client, take } from '../../../support/queue-ports.mjs'
+import { api, client, take } from '../../../support/queues/queue-ports.mjs'
 
 test('a page that has not imported tabmq/amqp serves amqplib, and keeps its queue over a reload', async (t) => {
   const site = await startSite(t)

@@ -7,7 +7,7 @@ import { networkInterfaces } from 'node:os'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { createCluster } from '../../../../dist/sdk/node.js'
-import { knock } from '../../../support/listeners.mjs'
+import { knock } from '../../../support/kafka/listeners.mjs'
 import { PATIENT, defer, fromRoot, kafkajs, open, until } from '../../../support/node.mjs'
 
 /** @param {string} address */

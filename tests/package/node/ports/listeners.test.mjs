@@ -5,8 +5,8 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { TabmqOptionError, connectKafka } from '../../../../dist/sdk/node.js'
-import { certificate } from '../../../support/certificates.mjs'
-import { knock, occupy, placeOf, toldAt, warningsOf } from '../../../support/listeners.mjs'
+import { certificate } from '../../../support/network/certificates.mjs'
+import { knock, occupy, placeOf, toldAt, warningsOf } from '../../../support/kafka/listeners.mjs'
 import { PATIENT, defer, freePorts, kafkajs, open, sendTo, until } from '../../../support/node.mjs'
 
 const users = { app: 'secret' }

@@ -5,8 +5,8 @@ import { get } from 'node:http'
 import { networkInterfaces } from 'node:os'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import { certificate } from '../../../support/certificates.mjs'
-import { knock, occupy, toldAt } from '../../../support/listeners.mjs'
+import { certificate } from '../../../support/network/certificates.mjs'
+import { knock, occupy, toldAt } from '../../../support/kafka/listeners.mjs'
 import { freePorts, gateway, open, tabmq, until } from '../../../support/node.mjs'
 
 const KINDS = ['amqp', 'management', 'stomp', 'stomp-ws', 'openwire', 'activemq-amqp', 'registry', 'control']

@@ -16,10 +16,10 @@ import {
   describe,
   handshake,
   quota,
-} from '../../../support/raw-kafka.mjs'
-import { certificate } from '../../../support/certificates.mjs'
+} from '../../../support/kafka/raw-kafka.mjs'
+import { certificate } from '../../../support/network/certificates.mjs'
 import { defer, fetchRequest, kafkajs, open, sendTo, socketTo } from '../../../support/node.mjs'
-import { contentsOf, scratch } from '../../../support/folders.mjs'
+import { contentsOf, scratch } from '../../../support/storage/folders.mjs'
 
 const users = { app: 'app-secret' }
 const ONE = { brokers: 1, config: {} }
@@ -191,7 +191,7 @@ test('responses keep the order of requests that come all at once, or byte by byt
 test('large requests for credentials are served, up to the limits of names, salts and users', async (t) => {
   const [address] = await (await open(t, ONE)).listen()
   const client = await raw(t, address, [])
-  const create = async (/** @type {import('../../../support/raw-kafka.mjs').Change[]} */ upsertions) =>
+  const create = async (/** @type {import('../../../support/kafka/raw-kafka.mjs').Change[]} */ upsertions) =>
     String(await client.ask(alter({ upsertions })))
   assert.match(await create([{ name: 'n'.repeat(256) }]), /A username has at most 255 bytes/)
   assert.match(await create([{ name: 'ann', salt: 's'.repeat(1025) }]), /A salt has at most 1024 bytes/)

@@ -7,7 +7,7 @@ import { WebSocket } from 'ws'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { joinCluster } from '../../../../dist/sdk/node.js'
 import { freePorts, gateway, open, socketTo, until } from '../../../support/node.mjs'
-import { GUEST, api, client, listening } from '../../../support/queue-ports.mjs'
+import { GUEST, api, client, listening } from '../../../support/queues/queue-ports.mjs'
 
 /**
  * The status of a request with headers that fetch would not send.

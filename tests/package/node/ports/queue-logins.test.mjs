@@ -9,10 +9,10 @@ import amqplib from 'amqplib'
 import rhea from 'rhea'
 import { WebSocket } from 'ws'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
-import { certificate } from '../../../support/certificates.mjs'
+import { certificate } from '../../../support/network/certificates.mjs'
 import { defer, open, socketTo } from '../../../support/node.mjs'
-import { Stomp, frameOf } from '../../../support/stomp.mjs'
-import { DEFINITIONS, client, take } from '../../../support/queue-ports.mjs'
+import { Stomp, frameOf } from '../../../support/queues/stomp.mjs'
+import { DEFINITIONS, client, take } from '../../../support/queues/queue-ports.mjs'
 
 const users = { app: 'app-secret' }
 const PORTS = { amqpPort: 0, managementPort: 0, stompPort: 0, stompWsPort: 0, openwirePort: 0, activemqAmqpPort: 0 }

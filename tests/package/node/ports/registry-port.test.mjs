@@ -9,10 +9,10 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { migrate } from '../../../../dist/sdk/node.js'
-import { certificate } from '../../../support/certificates.mjs'
+import { certificate } from '../../../support/network/certificates.mjs'
 import { open, tabmq, until } from '../../../support/node.mjs'
-import { scratch } from '../../../support/folders.mjs'
-import { takenPort } from '../../../support/queue-ports.mjs'
+import { scratch } from '../../../support/storage/folders.mjs'
+import { takenPort } from '../../../support/queues/queue-ports.mjs'
 
 /**
  * @param {string} url

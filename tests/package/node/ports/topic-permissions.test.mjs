@@ -6,8 +6,8 @@ import { test } from 'node:test'
 import rhea from 'rhea'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { defer, open } from '../../../support/node.mjs'
-import { api, client } from '../../../support/queue-ports.mjs'
-import { Stomp } from '../../../support/stomp.mjs'
+import { api, client } from '../../../support/queues/queue-ports.mjs'
+import { Stomp } from '../../../support/queues/stomp.mjs'
 
 const RULE = { exchange: 'amq.topic', write: '^{username}\\.', read: '^ann\\.' }
 const definitions = {

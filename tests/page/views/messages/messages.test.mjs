@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { services } from '../../../support/services.mjs'
+import { services } from '../../../support/playground/services.mjs'
 import { pick, saved, search, submit, toasts, visit } from './message-tools.mjs'
 import { api } from '../queues/queue-tools.mjs'
 

@@ -5,11 +5,11 @@ import { gzipSync } from 'node:zlib'
 import amqplib from 'amqplib'
 import rhea from 'rhea'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
-import { stompjs } from '../../../support/stompjs.mjs'
+import { stompjs } from '../../../support/queues/stompjs.mjs'
 import { openChromium, until } from '../../../support/browser.mjs'
 import { defer, kafkajs, open } from '../../../support/node.mjs'
 import { becomes, goTo, picture, ready, says, violations } from '../../../support/page.mjs'
-import { submit } from '../../../support/forms.mjs'
+import { submit } from '../../../support/playground/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

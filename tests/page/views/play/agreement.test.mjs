@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../../support/browser.mjs'
-import { submit } from '../../../support/forms.mjs'
+import { submit } from '../../../support/playground/forms.mjs'
 import { kafkajs, tabmq } from '../../../support/node.mjs'
 import { becomes, goTo, openPage, picture, ready, says, violations, visit } from '../../../support/page.mjs'
-import { services } from '../../../support/services.mjs'
+import { services } from '../../../support/playground/services.mjs'
 import { run } from '../../terminal/session.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */

@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { openChromium, shareRenderer, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { services, stateOf } from '../../../support/services.mjs'
+import { services, stateOf } from '../../../support/playground/services.mjs'
 import { SENTENCE, api, choose, open, openCafe, running, send, texts, waitsIn } from '../queues/queue-tools.mjs'
-import { submit } from '../../../support/forms.mjs'
+import { submit } from '../../../support/playground/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../../support/browser.mjs'
 import { kafkajs, tabmq } from '../../../support/node.mjs'
 import { becomes, openPage, says, violations } from '../../../support/page.mjs'
-import { fill } from '../../../support/forms.mjs'
+import { fill } from '../../../support/playground/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Spans } from '../../../../www/js/state/ledger/spans.js'
 import { MOTION, openChromium, shareRenderer, startSite, until } from '../../../support/browser.mjs'
-import { submit } from '../../../support/forms.mjs'
+import { submit } from '../../../support/playground/forms.mjs'
 import { open as openInNode, tabmq } from '../../../support/node.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, violations } from '../../../support/page.mjs'
 import { SENTENCE, api, texts } from '../queues/queue-tools.mjs'
-import { services } from '../../../support/services.mjs'
+import { services } from '../../../support/playground/services.mjs'
 
 shareRenderer('kafka')
 

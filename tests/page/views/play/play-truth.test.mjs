@@ -9,7 +9,7 @@ import { seeded } from '../../../support/seeded.mjs'
 import { checkKafka, checkQueues, logOf } from './claims.mjs'
 import { record } from './client-logs.mjs'
 import { MARKUP, SENTENCE, card, holds, running, texts, waitsIn } from '../queues/queue-tools.mjs'
-import { fill } from '../../../support/forms.mjs'
+import { fill } from '../../../support/playground/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

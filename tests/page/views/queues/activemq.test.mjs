@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { shareRenderer } from '../../../support/browser.mjs'
 import { becomes, goTo, picture, says, violations } from '../../../support/page.mjs'
-import { savedBy } from '../../../support/exported-programs.mjs'
+import { savedBy } from '../../../support/playground/exported-programs.mjs'
 import {
   MARKUP,
   SENTENCE,
@@ -22,7 +22,7 @@ import {
   texts,
   waitsIn,
 } from './queue-tools.mjs'
-import { submit } from '../../../support/forms.mjs'
+import { submit } from '../../../support/playground/forms.mjs'
 
 shareRenderer('kafka', 'queues')
 

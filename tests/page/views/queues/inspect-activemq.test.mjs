@@ -1,11 +1,11 @@
 // Inspect for ActiveMQ: its queues, topics, subscriptions and schedules, beside STOMP clients.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { folderWith } from '../../../support/folders.mjs'
-import { client as amqpClient } from '../../../support/queue-ports.mjs'
+import { folderWith } from '../../../support/storage/folders.mjs'
+import { client as amqpClient } from '../../../support/queues/queue-ports.mjs'
 import { defer } from '../../../support/node.mjs'
 import { becomes, goTo, picture, says, violations } from '../../../support/page.mjs'
-import { Stomp } from '../../../support/stomp.mjs'
+import { Stomp } from '../../../support/queues/stomp.mjs'
 import { MARKUP, lists, pick, startApp, submit, tells, toasts, visit } from '../messages/message-tools.mjs'
 import { table } from './queue-tools.mjs'
 

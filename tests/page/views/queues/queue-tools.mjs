@@ -2,7 +2,7 @@
 import { openChromium, startSite } from '../../../support/browser.mjs'
 import { becomes, openPage } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { fill, submit } from '../../../support/forms.mjs'
+import { fill, submit } from '../../../support/playground/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

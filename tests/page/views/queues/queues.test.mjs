@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MOTION, openChromium, shareRenderer, startSite, until } from '../../../support/browser.mjs'
 import { becomes, closeDialogs, goTo, openPage, ready, says, switchTo, violations } from '../../../support/page.mjs'
-import { savedBy } from '../../../support/exported-programs.mjs'
+import { savedBy } from '../../../support/playground/exported-programs.mjs'
 import {
   MARKUP,
   SENTENCE,
@@ -23,7 +23,7 @@ import {
   texts,
   waitsIn,
 } from './queue-tools.mjs'
-import { fill, submit } from '../../../support/forms.mjs'
+import { fill, submit } from '../../../support/playground/forms.mjs'
 
 shareRenderer('kafka', 'queues')
 

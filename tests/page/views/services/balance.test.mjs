@@ -9,7 +9,7 @@ import { translate } from '../../../../www/js/setups/translate.js'
 import { openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { services } from '../../../support/services.mjs'
+import { services } from '../../../support/playground/services.mjs'
 import { api } from '../queues/queue-tools.mjs'
 
 await setLanguage('en')

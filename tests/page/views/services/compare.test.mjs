@@ -4,10 +4,10 @@ import { test } from 'node:test'
 import { openChromium, startSite, temporaryProfile } from '../../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says, switchTo, violations } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { services } from '../../../support/services.mjs'
-import { linkMadeIn } from '../../../support/exported-programs.mjs'
+import { services } from '../../../support/playground/services.mjs'
+import { linkMadeIn } from '../../../support/playground/exported-programs.mjs'
 import { api } from '../queues/queue-tools.mjs'
-import { fill, submit } from '../../../support/forms.mjs'
+import { fill, submit } from '../../../support/playground/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../../support/browser.mjs'
-import { fill, submit } from '../../../support/forms.mjs'
+import { fill, submit } from '../../../support/playground/forms.mjs'
 import { becomes, closeDialogs, openPage, picture, ready, says } from '../../../support/page.mjs'
-import { edit, services, stateOf, storedRows } from '../../../support/services.mjs'
+import { edit, services, stateOf, storedRows } from '../../../support/playground/services.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
 
 const BROKERS = ['kafka', 'rabbitmq', 'activemq']

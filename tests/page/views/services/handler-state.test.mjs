@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, openWholeChromium, startSite, temporaryProfile, until } from '../../../support/browser.mjs'
 import { becomes, goTo, openPage, ready, says } from '../../../support/page.mjs'
-import { killerOf } from '../../../support/processes.mjs'
+import { killerOf } from '../../../support/system/processes.mjs'
 import { seeded } from '../../../support/seeded.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { overwriteRows, services, stateOf, storedRows } from '../../../support/services.mjs'
+import { overwriteRows, services, stateOf, storedRows } from '../../../support/playground/services.mjs'
 
 const [FIRST_SEED, SEEDS] = (process.env.TABMQ_STATE_SEEDS ?? '1,1').split(',').map(Number)
 const BROKERS = ['kafka', 'rabbitmq', 'activemq']

@@ -4,13 +4,13 @@ import { test } from 'node:test'
 import { setLanguage } from '../../../../www/js/i18n/index.js'
 import { systemsOf } from '../../../../www/js/presets/systems.js'
 import { encode, withHandlers } from '../../../../www/js/setups/scenario.js'
-import { samplesOf } from '../../../support/markdown.mjs'
+import { samplesOf } from '../../../support/project/markdown.mjs'
 import { openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { edit, services, stateOf, storedRows } from '../../../support/services.mjs'
+import { edit, services, stateOf, storedRows } from '../../../support/playground/services.mjs'
 import { api, choose, open } from '../queues/queue-tools.mjs'
-import { fill, submit } from '../../../support/forms.mjs'
+import { fill, submit } from '../../../support/playground/forms.mjs'
 
 await setLanguage('en')
 

@@ -11,8 +11,8 @@ import { openChromium, startSite, temporaryProfile, until } from '../../../suppo
 import { defer, open } from '../../../support/node.mjs'
 import { becomes, goTo, openPage, picture, ready, says, switchTo, violations } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { services } from '../../../support/services.mjs'
-import { linkIsOpen, linkMadeIn } from '../../../support/exported-programs.mjs'
+import { services } from '../../../support/playground/services.mjs'
+import { linkIsOpen, linkMadeIn } from '../../../support/playground/exported-programs.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

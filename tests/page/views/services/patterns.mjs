@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { becomes, says } from '../../../support/page.mjs'
 import { add, card, choose, drag, hasDone, holds, running, send, texts, waitsIn } from '../queues/queue-tools.mjs'
-import { fill, submit } from '../../../support/forms.mjs'
+import { fill, submit } from '../../../support/playground/forms.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

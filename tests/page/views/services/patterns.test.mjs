@@ -6,7 +6,13 @@ import amqp from 'amqplib'
 import { openChromium, temporaryProfile } from '../../../support/browser.mjs'
 import { defer, until } from '../../../support/node.mjs'
 import { becomes, closeDialogs } from '../../../support/page.mjs'
-import { linkIsOpen, linkMadeIn, runProgram, savedBy, startBroker } from '../../../support/exported-programs.mjs'
+import {
+  linkIsOpen,
+  linkMadeIn,
+  runProgram,
+  savedBy,
+  startBroker,
+} from '../../../support/playground/exported-programs.mjs'
 import { PATTERNS } from './patterns.mjs'
 import { open } from '../queues/queue-tools.mjs'
 

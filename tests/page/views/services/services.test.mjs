@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { ageOf, since } from '../../../support/releases.mjs'
+import { ageOf, since } from '../../../support/storage/releases.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready, says } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { openAppsCluster, overwriteRows, services, stateOf, storedRows } from '../../../support/services.mjs'
+import { openAppsCluster, overwriteRows, services, stateOf, storedRows } from '../../../support/playground/services.mjs'
 import { QueueLog, record } from '../play/client-logs.mjs'
 import { api } from '../queues/queue-tools.mjs'
 

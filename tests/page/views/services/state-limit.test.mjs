@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { setLanguage } from '../../../../www/js/i18n/index.js'
 import { systemsOf } from '../../../../www/js/presets/systems.js'
 import { openChromium, startSite } from '../../../support/browser.mjs'
-import { fill, submit } from '../../../support/forms.mjs'
+import { fill, submit } from '../../../support/playground/forms.mjs'
 import { becomes, closeDialogs, openPage, picture, ready, says } from '../../../support/page.mjs'
-import { edit, services, stateOf } from '../../../support/services.mjs'
+import { edit, services, stateOf } from '../../../support/playground/services.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
 
 await setLanguage('en')

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, picture, ready, says, switchTo } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
-import { services, stateOf } from '../../../support/services.mjs'
+import { services, stateOf } from '../../../support/playground/services.mjs'
 
 const PATIENT = { timeoutMs: 60_000 }
 

@@ -10,7 +10,7 @@ import { connectKafka } from '../../../../dist/sdk/node.js'
 import { publishAll } from '../../../../www/sdk/amqp-client/publisher.js'
 import { defer, tabmq, until } from '../../node.mjs'
 import { seeded } from '../../seeded.mjs'
-import { Peer } from '../../amqp1/peer.mjs'
+import { Peer } from '../../queues/amqp1/peer.mjs'
 import { asRabbitMq43 } from './refusals.mjs'
 import { assertListed, bodies, clientOf, named, numbers, openSource, setUp, urlOf } from './setup.mjs'
 

@@ -1,7 +1,7 @@
 // Stands in for RabbitMQ 4.3, which conda-forge does not have. The rules are those of rabbit_amqqueue.erl and
 // rabbit_classic_queue.erl in its branch v4.3.x.
 import { createConnection } from 'node:net'
-import { serving } from '../../proxy.mjs'
+import { serving } from '../../network/proxy.mjs'
 
 const CONNECTION = 10
 const CHANNEL = 20

@@ -1,6 +1,6 @@
 // Messages between AMQP 1.0 and STOMP. Qpid.java has those for OpenWire.
 import { BARE, isIntact, LONG_AGO, PROPERTIES, simpleValues } from '../../../amqp1/samples.mjs'
-import { UUID, fieldsOf, sectionsOf, show, types, ulong, uuid } from '../../../../support/amqp1/values.mjs'
+import { UUID, fieldsOf, sectionsOf, show, types, ulong, uuid } from '../../../../support/queues/amqp1/values.mjs'
 
 const marked = (type, body) => ({ annotations: { 'x-opt-jms-msg-type': types.Byte(type) }, ...body })
 /** ActiveMQ keeps what it needs to restore a message in properties with this prefix. */

@@ -1,6 +1,6 @@
 // Connections, destinations, credit, outcomes, selectors, browsing, subscriptions and schedules.
-import { AMQP_HEADER, ending } from '../../../../support/amqp1/peer.mjs'
-import { described, int, long, make, show, types } from '../../../../support/amqp1/values.mjs'
+import { AMQP_HEADER, ending } from '../../../../support/queues/amqp1/peer.mjs'
+import { described, int, long, make, show, types } from '../../../../support/queues/amqp1/values.mjs'
 
 const selector = (text) => ({ 'jms-selector': described(0x468c00000004, text) })
 const NO_LOCAL = { 'no-local': described(0x468c00000003, 'NoLocalFilter{}') }

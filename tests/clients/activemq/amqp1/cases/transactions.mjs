@@ -1,5 +1,5 @@
 // Local transactions, through a link to the coordinator.
-import { fieldsOf, make } from '../../../../support/amqp1/values.mjs'
+import { fieldsOf, make } from '../../../../support/queues/amqp1/values.mjs'
 
 async function coordinator(peer) {
   const link = await peer.sender(make('coordinator', { capabilities: ['amqp:local-transactions'] }))

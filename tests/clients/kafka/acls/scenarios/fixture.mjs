@@ -1,6 +1,6 @@
 // What exists before the scenarios. Rights are given on the prefix `own`, so a request can mix allowed and refused
 // names, of which some exist and some don't.
-import { batch } from '../../../../support/kafka-wire/batch.mjs'
+import { batch } from '../../../../support/kafka/wire/batch.mjs'
 
 /** @import { Stage } from '../stage.mjs' */
 

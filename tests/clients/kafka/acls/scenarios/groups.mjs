@@ -3,7 +3,7 @@ import { NOTHING, eachOn } from '../rights.mjs'
 import { EXISTING, NAMES, namesOrIds, offsets } from './fixture.mjs'
 
 /** @import { Stage } from '../stage.mjs' */
-/** @import { Value } from '../../../../support/kafka-wire/codec.mjs' */
+/** @import { Value } from '../../../../support/kafka/wire/codec.mjs' */
 
 const GROUP = 32
 const OPERATIONS = { includeAuthorizedOperations: true }
@@ -97,7 +97,7 @@ export async function groupOffsets(stage) {
 /**
  * Sends heartbeats until the member has partitions of so many topics. Resolves with the last response.
  * @param {Stage} stage
- * @param {import('../../../../support/kafka-wire/client.mjs').Client} client
+ * @param {import('../../../../support/kafka/wire/client.mjs').Client} client
  * @param {string} what
  * @param {Value} joining the first heartbeat
  * @param {number} count

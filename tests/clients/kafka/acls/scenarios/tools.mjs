@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { startTools } from '../../../../support/kafka-tools.mjs'
+import { startTools } from '../../../../support/kafka/kafka-tools.mjs'
 import { defer, kafkajs } from '../../../../support/node.mjs'
 import { ANY_ACL, NOTHING, acls } from '../rights.mjs'
 import { USERS } from '../stage.mjs'

@@ -1,10 +1,10 @@
 // Requests about topics and their records.
-import { VERSIONS } from '../../../../support/raw-kafka.mjs'
+import { VERSIONS } from '../../../../support/kafka/raw-kafka.mjs'
 import { NOTHING, eachOn } from '../rights.mjs'
 import { EXISTING, NAMES, TIMEOUT, fetch, namesOrIds, produce } from './fixture.mjs'
 
 /** @import { Stage } from '../stage.mjs' */
-/** @import { Value } from '../../../../support/kafka-wire/codec.mjs' */
+/** @import { Value } from '../../../../support/kafka/wire/codec.mjs' */
 
 const TOPIC = 2
 /** These grow with each write. */

@@ -1,6 +1,6 @@
 // Both address formats, dynamic nodes and direct reply-to.
-import { until } from '../../../../support/amqp1/peer.mjs'
-import { fieldsOf, make, sectionsOf, show } from '../../../../support/amqp1/values.mjs'
+import { until } from '../../../../support/queues/amqp1/peer.mjs'
+import { fieldsOf, make, sectionsOf, show } from '../../../../support/queues/amqp1/values.mjs'
 
 const VOLATILE = { dynamic: true, expiry: 'link-detach', capabilities: ['rabbitmq:volatile-queue'] }
 

@@ -1,9 +1,9 @@
 // Logins, virtual hosts, sessions, permissions, limits, and what is refused.
 import { once } from 'node:events'
 import rhea from 'rhea'
-import { AMQP_HEADER, ending, until } from '../../../../support/amqp1/peer.mjs'
+import { AMQP_HEADER, ending, until } from '../../../../support/queues/amqp1/peer.mjs'
 import { anyRefusal } from '../../../amqp1/program.mjs'
-import { make, show, types } from '../../../../support/amqp1/values.mjs'
+import { make, show, types } from '../../../../support/queues/amqp1/values.mjs'
 
 /** Says whether a connection can begin a session. */
 async function usable(peer) {

@@ -1,6 +1,6 @@
 // A receiver's credit and outcomes, on classic and on quorum queues.
-import { until } from '../../../../support/amqp1/peer.mjs'
-import { int, long } from '../../../../support/amqp1/values.mjs'
+import { until } from '../../../../support/queues/amqp1/peer.mjs'
+import { int, long } from '../../../../support/queues/amqp1/values.mjs'
 
 const TO_DEAD = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' }
 const shownFlow = ({ count, credit, available, drain }, { reply }) =>

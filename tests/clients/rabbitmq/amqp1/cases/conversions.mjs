@@ -1,6 +1,6 @@
 // Messages between AMQP 1.0 and 0-9-1 or STOMP.
 import { BARE, LONG_AGO, PROPERTIES, simpleValues } from '../../../amqp1/samples.mjs'
-import { UUID, long, symbol, types, ulong, uuid } from '../../../../support/amqp1/values.mjs'
+import { UUID, long, symbol, types, ulong, uuid } from '../../../../support/queues/amqp1/values.mjs'
 
 const sorted = (_key, value) =>
   value?.type === 'Buffer'

@@ -1,6 +1,6 @@
 // Management over a pair of links. Clients cast the answers' values, so their types show.
 import { anyRefusal } from '../../../amqp1/program.mjs'
-import { UUID, long, showMessage, ulong, uuid } from '../../../../support/amqp1/values.mjs'
+import { UUID, long, showMessage, ulong, uuid } from '../../../../support/queues/amqp1/values.mjs'
 
 /** Makes each request, and logs it with its answer. */
 async function table({ peer, manager, log }, rows) {

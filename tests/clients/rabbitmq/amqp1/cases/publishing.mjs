@@ -1,6 +1,6 @@
 // The outcomes of publishing, a sender's credit, and what arrives.
-import { until } from '../../../../support/amqp1/peer.mjs'
-import { bodyOf, long, types } from '../../../../support/amqp1/values.mjs'
+import { until } from '../../../../support/queues/amqp1/peer.mjs'
+import { bodyOf, long, types } from '../../../../support/queues/amqp1/values.mjs'
 import { BARE, isIntact } from '../../../amqp1/samples.mjs'
 
 export default {

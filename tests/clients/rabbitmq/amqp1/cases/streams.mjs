@@ -1,6 +1,6 @@
 // Offsets and filters of streams.
 import { anyRefusal } from '../../../amqp1/program.mjs'
-import { bodyOf, described, int, long, symbol, types, ulong } from '../../../../support/amqp1/values.mjs'
+import { bodyOf, described, int, long, symbol, types, ulong } from '../../../../support/queues/amqp1/values.mjs'
 import { LONG_AGO } from '../../../amqp1/samples.mjs'
 
 const named = (name, value) => ({ [name]: described(name, value) })

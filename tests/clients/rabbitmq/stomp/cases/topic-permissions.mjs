@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import WebSocket from 'ws'
 import { until } from '../../../../support/node.mjs'
-import { frameOf } from '../../../../support/stomp.mjs'
+import { frameOf } from '../../../../support/queues/stomp.mjs'
 
 const ANN = { login: 'ann', passcode: 'pw' }
 
