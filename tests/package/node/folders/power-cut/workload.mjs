@@ -99,14 +99,17 @@ async function publishAndAck(channel) {
 async function runJobs(jobs) {
   await Promise.all([2000, 400_000, 2000].map((bytes) => app.addJob(jobs, bytes)))
   const ends = new EventTarget()
+  /** @type {Record<string, null>} */
+  const finished = {}
   jobs.on('done', ({ id }) => {
-    app.acknowledge({ [`job ${id}`]: null })
+    finished[`job ${id}`] = null
     ends.dispatchEvent(new Event('done'))
   })
   const worker = jobs.work(({ id }) => app.ask({ [`job ${id}`]: null }))
   await once(ends, 'done')
   await worker.close()
-  await app.addJob(jobs, 20_000)
+  // Like an ack, a job's end is announced at once, and is stored before a later job is.
+  await app.change({ ...finished }, () => app.addJob(jobs, 20_000))
 }
 
 async function useQueues() {
