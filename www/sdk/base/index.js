@@ -135,6 +135,7 @@ export { withShortList } from './short-list.js'
 export {
   HEAD_BYTES,
   TextError,
+  blanking,
   decodeText,
   decoderFor,
   markedEncoding,

@@ -73,7 +73,7 @@ export const textOf = (bytes, withoutComments, declared) => withLineFeeds(decode
  * @param {RegExp} tokens matches what may hide a comment's sign, and comments, which are its group and end the match
  * @returns {WithoutComments}
  */
-const blanking = (tokens) => (text) =>
+export const blanking = (tokens) => (text) =>
   text.replace(
     tokens,
     (token, comment = '') => token.slice(0, token.length - comment.length) + comment.replace(/[^\n]+/g, ''),

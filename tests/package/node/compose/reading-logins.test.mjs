@@ -99,6 +99,7 @@ test("an XML file that can't be parsed closes the ports, and the warning has no 
     ['', /line 1 is not well-formed XML/],
     ['<a>'.repeat(100_000), /nested more than 100 levels deep/],
     ['<a>'.repeat(101) + '</a>'.repeat(101), /nested more than 100 levels deep/],
+    [Buffer.from(withUsers(user('a', 'sécret')), 'latin1'), /line 3 is not UTF-8\. Save/],
     [Buffer.from(withUsers(user('a', 'secret')), 'utf16le'), /without a byte order mark\. Save/],
     [inLatin1(withUsers(user('a', 'sécret'))).replace('ISO-8859-1', 'Klingon'), /klingon.* not supported/i],
     [withUsers('<xi:include href="more/login.xml"/>'), /includes more\/login\.xml, which is not mounted/],
@@ -121,10 +122,8 @@ test('a script or a file of users in another encoding is refused, but a program 
   const rabbit = { image: 'rabbitmq:4', ports: ['5672'], command: ['sh', '-c', '/conf/start'] }
   const script = Buffer.from('#!/bin/sh\nrabbitmq-server &\nrabbitmqctl change_password guest sécret\n', 'latin1')
   const users = { 'artemis-users.properties': Buffer.from('a=sécret', 'latin1') }
-  const xml = Buffer.from(withUsers(user('a', 'sécret')), 'latin1')
 
-  assert.throws(() => mounting(t, { start: script }, rabbit), /start: line 3 .* not UTF-8\. Save/)
-  assert.throws(() => mounting(t, users), /users\.properties: line 1 .* not UTF-8\. Save/)
-  assert.throws(() => mounting(t, { 'activemq.xml': xml }), /activemq\.xml: line 3 .* not UTF-8\. Save/)
+  assert.throws(() => mounting(t, { start: script }, rabbit), /start: line 3 is not UTF-8\. Save/)
+  assert.throws(() => mounting(t, users), /users\.properties: line 1 is not UTF-8\. Save/)
   assert.equal(mounting(t, { start: Buffer.from('7f454c46020100ff', 'hex') }, rabbit).queueServices.length, 1)
 })

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { configRefusal } from '../../tabmq.js'
 import { overrideFilesOf, projectIn } from '../config/compose/project-files.js'
-import { anyBytes } from '../config/broken-text.js'
+import { withoutConfigComments } from '../config/config-file.js'
 import { configNamed, isHarmless } from '../config/config-names.js'
 import { withShortList } from '../../base/index.js'
 import { BROKERS_MAX, planOf } from '../config/plan.js'
@@ -40,7 +40,7 @@ export function readPlan(flags, overrides) {
     .map((path) => ({ path, bytes: contentsOf('--config-file', path) }))
     .map(({ path, bytes }) => ({
       path,
-      text: orRefuse(() => within(path, () => textOf(bytes, anyBytes))),
+      text: orRefuse(() => within(path, () => textOf(bytes, withoutConfigComments))),
     }))
     // An override file with only comments is no server.properties, which would add a Kafka broker.
     .filter(({ path, text }, at) => at === 0 || !/\.ya?ml$/.test(path) || /^[ \t-]*[^\s#-]/m.test(text))

@@ -1,6 +1,8 @@
 // Tells the formats of `--config-file` apart: a compose file, or only configs, as in a server.properties, an env file
 // or a pasted `environment:`. An error names a line, never its text, which may be a secret.
 import { Properties } from 'properties-file/parser'
+import { withoutPropertiesComments } from '../../base/index.js'
+import { withoutEnvComments, withoutYamlComments } from './comments.js'
 import { variablesOf } from './compose/declaration.js'
 import { interpolate } from './compose/interpolate.js'
 import { servicesIn } from './compose/project.js'
@@ -20,6 +22,12 @@ const YAML_LINE =
  * @param {string} text
  */
 const isYaml = (text) => YAML_LINE.test(text.replace(/^([\w.-]+=.*\\\n)(?:.*\\\n)*.*/gm, '$1'))
+
+/** @type {import('../../base/text.js').WithoutComments} */
+export const withoutConfigComments = (text) =>
+  isYaml(text)
+    ? withoutYamlComments(text)
+    : withoutPropertiesComments(text).replace(/^[ \t]*(?:export +)?[A-Z\d_]+=.*/gm, withoutEnvComments)
 
 /**
  * Throws if the text has none of the formats.

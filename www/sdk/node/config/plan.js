@@ -4,7 +4,6 @@
 // The whole plan is made before anything starts. The command validates its configs with the brokers' own wasm.
 import { dirname, resolve } from 'node:path'
 import { needsLogin } from '../ports/kafka/index.js'
-import { use, withMarks, withoutBroken } from './broken-text.js'
 import { loadProject, within } from './compose/project.js'
 import { VARIABLE, parseConfigFile } from './config-file.js'
 import { configNamed } from './config-names.js'
@@ -23,9 +22,10 @@ import { readRedpanda, startsRedpanda } from './services/redpanda.js'
 import { registryOf } from './services/registry.js'
 import { selectServices, warnAbout } from './services/selection.js'
 import { setupAcls } from './services/setup-acls.js'
-import { SetupCommands, callsTool } from './services/setup-commands.js'
+import { SetupCommands } from './services/setup-commands.js'
 import { usableTopics } from './services/start-topics.js'
-import { readBytes, readMarked } from './text-files.js'
+import { readBytes, readText } from './text-files.js'
+import { commentsByName } from './comments.js'
 
 export const BROKERS_MAX = 9
 
@@ -48,7 +48,7 @@ export const BROKERS_MAX = 9
  * @property {boolean} [hasTls]
  * @property {boolean} [insecure] the value of `--insecure-ports`
  */
-/** @typedef {ReturnType<typeof markedPlanOf>} Plan */
+/** @typedef {ReturnType<typeof planOf>} Plan */
 
 /**
  * Decides which brokers, topics, users and queue services to start. The message of an error begins with a file's path.
@@ -56,17 +56,10 @@ export const BROKERS_MAX = 9
  * @param {PlanOptions} options
  * @param {Warn} warn may be called with the same sentence several times
  */
-export const planOf = (files, options, warn) => withoutBroken((checked) => markedPlanOf(files, options, checked), warn)
-
-/**
- * @param {{ path: string, text: string }[]} files
- * @param {PlanOptions} options
- * @param {Warn} warn
- */
-function markedPlanOf(files, options, warn) {
+export function planOf(files, options, warn) {
   const parsed = files.map(({ path, text }) => ({
     path,
-    ...within(path, () => parseConfigFile(withMarks(path, text), options.env, warn)),
+    ...within(path, () => parseConfigFile(text, options.env, warn)),
   }))
   const composeFiles = parsed.filter((file) => 'root' in file)
   const paths = (composeFiles.length > 0 ? composeFiles : parsed).map(({ path }) => path)
@@ -76,7 +69,6 @@ function markedPlanOf(files, options, warn) {
     const commands = [...roles.keys()].flatMap((service) => service.commands)
     const kafka = [...roles.keys()].filter((service) => roles.get(service) === 'kafka')
     const active = [...roles.keys()]
-    use(active.flatMap((service) => [...service.commands, ...service.inCases].filter(callsTool)))
 
     const { kept: allBrokers, others: otherClusters } = oneCluster(
       brokersOf(kafka, active, parsed, options, warn),
@@ -239,7 +231,6 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
    */
   function withFileConfigs(serviceConfigs, env) {
     const configs = [...below, ...serviceConfigs, ...above]
-    use(configs)
     const config = usableConfig([...configs, ...overrides.map(([name, value]) => configPair(name, value ?? ''))], warn)
     return { configs, config, env: new Map([...variablesIn(below), ...env, ...variablesIn(above)]) }
   }
@@ -247,7 +238,8 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
   if (services.length === 0) {
     const plain = files.findLast((file) => file.configs)
     /** @type {import('./services/kafka.js').Broker['read']} */
-    const read = (path) => readMarked(resolve(dirname(plain?.path ?? ''), path))
+    const read = (path, withoutComments = commentsByName(path)) =>
+      readText(resolve(dirname(plain?.path ?? ''), path), undefined, withoutComments)
     const bytes = (/** @type {string} */ path) => readBytes(resolve(dirname(plain?.path ?? ''), path))
     return plain ? [{ ...withFileConfigs([], new Map()), images: [], commands: [], read, bytes }] : []
   }
@@ -257,7 +249,7 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
     if (replicas > BROKERS_MAX)
       warn(`${name} has ${replicas} replicas, but a cluster has at most ${BROKERS_MAX} brokers`)
     /** @type {import('./services/kafka.js').Broker['read']} */
-    const read = (path) => mounted.read(path)
+    const read = (path, withoutComments) => mounted.read(path, undefined, withoutComments)
     const bytes = (/** @type {string} */ path) => mounted.bytes(path)
     const { configs, ...redpandaFields } = startsRedpanda({ ...service, commands: service.startCommands })
       ? readRedpanda(

@@ -2,7 +2,6 @@
 import { isAscii } from 'node:buffer'
 import { closeSync, fstatSync, openSync, readSync, readdirSync, statSync } from 'node:fs'
 import { pemTextOf, textOf } from '../../base/index.js'
-import { markedTextOf, use } from './broken-text.js'
 
 export { pemTextOf, textOf }
 
@@ -10,7 +9,6 @@ export const FILE_BYTES_MAX = 1_000_000
 
 /** @param {string} path */
 function statsOf(path) {
-  use(path)
   try {
     return statSync(path)
   } catch {
@@ -66,20 +64,11 @@ export const readBytes = (path, bytesMax) => (isFile(path) ? readLimited(path, b
 /**
  * @param {string} path
  * @param {number} [bytesMax]
+ * @param {import('../../base/text.js').WithoutComments} [withoutComments]
  */
-export function readText(path, bytesMax) {
+export function readText(path, bytesMax, withoutComments) {
   const bytes = readBytes(path, bytesMax)
-  return bytes && within(path, () => textOf(bytes))
-}
-
-/**
- * Like `readText`, but bytes that are not text become the marks of broken-text.js.
- * @param {string} path
- * @param {number} [bytesMax]
- */
-export function readMarked(path, bytesMax) {
-  const bytes = readBytes(path, bytesMax)
-  return bytes && within(path, () => markedTextOf(path, bytes, declaredEncoding(bytes)))
+  return bytes && within(path, () => textOf(bytes, withoutComments, declaredEncoding(bytes)))
 }
 
 /**

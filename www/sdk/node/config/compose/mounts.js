@@ -1,9 +1,10 @@
 // The files that a container would see: its bind mounts, configs and secrets, and what its Dockerfile copies.
 import { homedir } from 'node:os'
 import { join, posix, resolve } from 'node:path'
-import { isFile, isFolder, namesIn, readBytes, readMarked } from '../text-files.js'
+import { isFile, isFolder, namesIn, readBytes, readText } from '../text-files.js'
 import { UNKNOWN } from './shell-text.js'
 import { isMapping, scalarOf } from './yaml.js'
+import { commentsByName } from '../comments.js'
 
 /** Linux's limit for the length of a path. */
 const PATH_LENGTH_MAX = 4096
@@ -120,10 +121,11 @@ export class ContainerFiles {
    * Reads a text file. Returns undefined if the container gets no such file from this machine.
    * @param {string} path
    * @param {number} [bytesMax]
+   * @param {import('../../../base/text.js').WithoutComments} [withoutComments] for a file whose name may be any
    */
-  read(path, bytesMax) {
+  read(path, bytesMax, withoutComments = commentsByName(path)) {
     const { source, content } = this.locate(path)
-    return content ?? (source === undefined ? undefined : readMarked(source, bytesMax))
+    return content ?? (source === undefined ? undefined : readText(source, bytesMax, withoutComments))
   }
 
   /**

@@ -1,7 +1,8 @@
 // The files of a Compose project: those that `docker compose up` reads in a folder, and its env files.
 import { basename, delimiter, dirname, join, resolve } from 'node:path'
-import { absenceOf, isFile, readMarked, within } from '../text-files.js'
+import { absenceOf, isFile, readText, within } from '../text-files.js'
 import { parseEnvFile } from './env-file.js'
+import { withoutEnvComments } from '../comments.js'
 
 /** Both are in the order in which Compose looks for them. */
 export const DEFAULT_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
@@ -71,7 +72,7 @@ export function withEnvFiles(outer, folder, paths, missing) {
   // Most of a `.env` is for other services, so its own unset variables get no warning.
   const lookup = { get: (/** @type {string} */ name) => outer.get(name) ?? fromFiles.get(name), unset() {} }
   for (const path of paths.length > 0 ? paths : [join(folder, '.env')]) {
-    const text = readMarked(path)
+    const text = readText(path, undefined, withoutEnvComments)
     if (text === undefined && paths.length > 0) missing.push(`the env file ${path} is ${absenceOf(path)}`)
     for (const pair of within(path, () => parseEnvFile(text ?? '', lookup))) fromFiles.set(...pair)
   }

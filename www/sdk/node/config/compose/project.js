@@ -1,12 +1,13 @@
 // Reads compose files into one list of services, with `.env`, `include`, `extends` and overrides.
 import { basename, dirname, resolve } from 'node:path'
-import { absenceOf, readMarked, within } from '../text-files.js'
+import { absenceOf, readText, within } from '../text-files.js'
 import { declarationOf, merged, withValues } from './declaration.js'
 import { interpolate } from './interpolate.js'
 import { pathIn } from './mounts.js'
 import { projectVariables, withEnvFiles } from './project-files.js'
 import { notSet, serviceOf } from './service.js'
 import { REPLACES, isMapping, listOf, mappingOf, parseYaml, scalarOf } from './yaml.js'
+import { withoutYamlComments } from '../comments.js'
 
 export { within }
 
@@ -73,7 +74,7 @@ export function loadProject(files, env) {
   /** @param {string} path */
   function open(path) {
     if (!opened.has(path)) {
-      const text = readMarked(path)
+      const text = readText(path, undefined, withoutYamlComments)
       const warn = (/** @type {string} */ sentence) => void warnings.push(`${path}: ${sentence}`)
       const [root = {}, ...later] = within(path, () => parseYaml(text ?? '', warn)).map(mappingOf)
       opened.set(path, text === undefined ? undefined : { path, root, later })

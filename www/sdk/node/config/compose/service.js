@@ -1,6 +1,6 @@
 // The container that Compose would start for a service, as far as that matters for a broker.
 import { posix, resolve } from 'node:path'
-import { absenceOf, readMarked } from '../text-files.js'
+import { absenceOf, readText } from '../text-files.js'
 import { variablesOf } from './declaration.js'
 import { readDockerfile } from './dockerfile.js'
 import { parseEnvFile, parseRawEnvFile } from './env-file.js'
@@ -9,6 +9,7 @@ import { publishedPorts } from './ports.js'
 import { DEPTH_MAX, emptyScript } from './shell.js'
 import { restrictsMoreThan, scriptOf, settlesAccess, wordsOf } from './start.js'
 import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
+import { withoutCommentLines, withoutEnvComments, withoutShellComments } from '../comments.js'
 
 /** The most mistakes of one service that get a warning. */
 const MISTAKES_MAX = 20
@@ -108,7 +109,9 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     unset: (/** @type {string} */ variable) => void unset.add(variable),
   }
   for (const { path, required, format } of listOf(keys.env_file).map(mappingOf)) {
-    const text = attempt(() => readMarked(String(path)))
+    const text = attempt(() =>
+      readText(String(path), undefined, format === 'raw' ? withoutCommentLines : withoutEnvComments),
+    )
     if (text === undefined && required !== 'false') reportMissing('env_file', String(path))
     const parse = format === 'raw' ? parseRawEnvFile : parseEnvFile
     for (const pair of attempt(() => parse(text ?? '', lookup), `${path}: `) ?? []) env.set(...pair)
@@ -266,7 +269,7 @@ function builtBy(
   reportMissing,
 ) {
   const path = resolve(String(context), scalarOf(dockerfile) || 'Dockerfile')
-  const text = scalarOf(inline) || readMarked(path)
+  const text = scalarOf(inline) || readText(path, undefined, withoutShellComments)
   if (text === undefined) reportMissing('Dockerfile', path)
   return readDockerfile(text ?? '', String(context), valuesOf(args, variables), scalarOf(target))
 }

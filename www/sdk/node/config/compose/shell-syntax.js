@@ -6,7 +6,7 @@ export const QUOTED = String.raw`'[^']*'|"(?:[^"\\$]|\\.|\$\([^()]*\)|\$(?!\([^(
 const WORD = String.raw`(?:${QUOTED}|${SUBSTITUTION}|${BRACED}|\\.|[^\s;&|()<>'"\\])+`
 const REDIRECTION = String.raw`<<-|<{1,3}|[\d&]?>[>&|]?`
 const IS_REDIRECTION = new RegExp(`^(?:${REDIRECTION})$`)
-const TOKEN = new RegExp(
+export const TOKEN = new RegExp(
   String.raw`\\\n|#[^\n]*|\(\([^()]*\)\)|\(\)|${REDIRECTION}|&&|\|\||[\n;&|()]|${WORD}|['"]`,
   'gs',
 )

@@ -1,5 +1,4 @@
 // What a shell and its simplest tools do with text: parameter expansions, `read`, `test`, `echo`, `cat` and `xargs`.
-import { brokenPlaceIn } from '../broken-text.js'
 
 /** Stands in a word for what only running the script would tell. */
 export const UNKNOWN = '\0'
@@ -14,11 +13,11 @@ const LENGTH_MAX = 1_000_000
  */
 export function applyExpansion(value, operation) {
   if (operation === '' || /^:?\?/.test(operation)) return value
-  if (value.includes(UNKNOWN) || brokenPlaceIn(operation)) return UNKNOWN
+  if (value.includes(UNKNOWN)) return UNKNOWN
   if (operation === '^^') return value.toUpperCase()
   if (operation === ',,') return value.toLowerCase()
   const [, offset, length = Infinity] = /^:(\d+)(?::(\d+))?$/.exec(operation) ?? []
-  if (offset) return brokenPlaceIn(value) ? UNKNOWN : value.slice(Number(offset), Number(offset) + Number(length))
+  if (offset) return value.slice(Number(offset), Number(offset) + Number(length))
 
   const [, all, from, to = ''] = /^\/(\/?)([^/*?[\\#%'"]+)(?:\/([^\\'"]*))?$/.exec(operation) ?? []
   if (from && value.length * to.length <= LENGTH_MAX) return value[all ? 'replaceAll' : 'replace'](from, () => to)
@@ -90,7 +89,7 @@ export function evalTest([name, ...rest], isMounted) {
   const [a, operator, b, more] = rest.slice(Number(rest[0] === '!'), name === 'test' ? undefined : -1)
   /** @type {boolean | undefined} */
   let result
-  if (more || rest.join().includes(UNKNOWN) || brokenPlaceIn(rest.join())) return undefined
+  if (more || rest.join().includes(UNKNOWN)) return undefined
   if (/^-(eq|ne)$/.test(operator) && ![a, b].every((one) => /^(0|[1-9]\d*)$/.test(one))) return undefined
   if (/^-[nz]$/.test(a) && b === undefined) result = (a === '-z') === !operator
   else if (/^([!=]?=|-eq|-ne)$/.test(operator) && !/[*?[]/.test(b)) result = (a === b) !== /!|ne/.test(operator)

@@ -2,8 +2,10 @@
 // functions, pipes, `sh -c` and mounted scripts. A command whose condition the files don't decide is listed apart, for
 // a warning.
 import { posix } from 'node:path'
+import { TextError } from '../../../text.js'
 import { BRACED, QUOTED, SUBSTITUTION, parse } from './shell-syntax.js'
 import { UNKNOWN, applyExpansion, evalTest, fieldsOf, linesOf, outputOf, xargsCommands } from './shell-text.js'
+import { commentsByName, withoutShellComments } from '../comments.js'
 
 export { UNKNOWN }
 
@@ -800,12 +802,16 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
       : files.targets.find((target) => target.endsWith(posix.join('/', path)))
     budget -= COMMAND_COST + files.targets.length
     try {
-      const text = mounted === undefined ? undefined : files.read(mounted)
+      const text =
+        mounted === undefined
+          ? undefined
+          : files.read(mounted, undefined, commentsByName(mounted, withoutShellComments))
       budget -= text?.length ?? 0
       return text ?? otherwise
     } catch (error) {
-      // A binary file or a large file of data is no mistake.
-      if (path.endsWith('.sh')) throw error
+      // A binary file or a large file of data is no mistake, but text in another encoding may set a login.
+      const isOtherText = error.cause instanceof TextError && !files.bytes(mounted ?? '')?.includes(0)
+      if (isOtherText || path.endsWith('.sh')) throw error
       budget -= BUDGET / 100
       return otherwise
     }

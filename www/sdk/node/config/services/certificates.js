@@ -47,12 +47,6 @@ const blocksIn = (text, kind) =>
   })
 
 /**
- * Drops the notes around the blocks of a PEM file, which may have any bytes.
- * @param {string} [text]
- */
-export const withoutNotes = (text) => text?.replace(/(-----BEGIN [^]*?(?:-----END [A-Z\d ]*-*\n?|$))|[^-]+|-/g, '$1')
-
-/**
  * Parses the certificates in a text. Throws if one is damaged.
  * @param {string} text
  */

@@ -6,6 +6,7 @@ import { within } from '../compose/project.js'
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { configNamed } from '../config-names.js'
 import { redpandaConfigs, startsRedpanda } from './redpanda.js'
+import { withoutPropertiesComments } from '../../../base/index.js'
 
 /** @typedef {import('../config-file.js').Config} Config */
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -45,7 +46,9 @@ export function kafkaConfigs(service) {
     ...files.targets.filter((target) => posix.basename(target) === 'server.properties'),
     ...PROPERTIES.map((folder) => `${folder}/server.properties`),
   ].find((one) => files.has(one))
-  const mounted = path ? within(path, () => parseProperties(files.read(path) ?? '')) : []
+  const mounted = path
+    ? within(path, () => parseProperties(files.read(path, undefined, withoutPropertiesComments) ?? ''))
+    : []
 
   /** @type {Config[]} */
   const variables = [...env].map(([name, value]) => [name, asProperty(name, value.trim())])

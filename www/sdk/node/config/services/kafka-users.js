@@ -1,6 +1,7 @@
 // The users with whom a Kafka service lets clients log in.
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { changeOf } from './setup-commands.js'
+import { withoutJaasComments } from '../comments.js'
 
 /**
  * A user without a mechanism has the password for all mechanisms.
@@ -52,7 +53,11 @@ export function usersOfListener(broker, listener, { added, isKept }) {
   const stored = [...bootstrap, ...added]
   const configured = usersOfBroker(broker, listener)
   const path = jaasPathIn(broker.env)
-  if (configured.length + usableUsers(stored).length === 0 && path && broker.read(path) === undefined)
+  if (
+    configured.length + usableUsers(stored).length === 0 &&
+    path &&
+    broker.read(path, withoutJaasComments) === undefined
+  )
     throw new Error(`its JAAS file ${path} is missing`)
 
   const storedNames = new Set(stored.map(([name]) => name))
@@ -75,7 +80,9 @@ export function usersOfListener(broker, listener, { added, isKept }) {
  */
 function usersOfBroker({ config, env, read, images, commands, service }, listener) {
   const path = jaasPathIn(env)
-  const files = (path && path !== BITNAMI_JAAS[0] ? [path] : BITNAMI_JAAS).map((one) => read(one) ?? '')
+  const files = (path && path !== BITNAMI_JAAS[0] ? [path] : BITNAMI_JAAS).map(
+    (one) => read(one, withoutJaasComments) ?? '',
+  )
   // Some setups write the JAAS file with a command or a here document.
   const written = [...commands.flat().map((word) => word.replaceAll('\\n', '\n')), ...(service?.hereDocuments ?? [])]
   const sections = [...files, ...written].flatMap((text) => serverSections(text, listener))

@@ -13,7 +13,8 @@ import { AUTHORIZER_CONFIGS } from './kafka-authorizer.js'
  * @property {Map<string, string>} env
  * @property {string[]} images
  * @property {string[][]} commands
- * @property {(path: string) => string | undefined} read reads a file that the broker would see
+ * @property {(path: string, withoutComments?: import('../../../base/text.js').WithoutComments) => string | undefined}
+ *   read reads a file that the broker would see
  * @property {(path: string) => Buffer | undefined} bytes like `read`, for a binary file
  * @property {import('../compose/service.js').Service} [service]
  * @property {string[]} [doubts] signs that it needs logins or TLS that its configs don't show

@@ -1,7 +1,7 @@
 // The settings of a RabbitMQ service, under the keys of rabbitmq.conf.
-import { use } from '../broken-text.js'
 import { mayRestrict } from '../compose/start.js'
 import { settingsOfArguments, settingsOfFile } from './erlang-config.js'
+import { withoutShellComments } from '../comments.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
 
@@ -96,7 +96,7 @@ function readSettings({ env: containerEnv, files, images }) {
     ...FOLDERS.map((folder) => `${folder}/rabbitmq-env.conf`),
     containerEnv.get('RABBITMQ_CONF_ENV_FILE') ?? '/',
   ]
-  const lines = envFiles.map((path) => files.read(path)).join('\n')
+  const lines = envFiles.map((path) => files.read(path, undefined, withoutShellComments)).join('\n')
   /** @type {Map<string, string>} */
   const env = new Map()
   for (const [, name, value] of lines.matchAll(/^(?:export )?(?:RABBITMQ_)?(\w+)=(.*)$/gm))
@@ -146,7 +146,6 @@ function readSettings({ env: containerEnv, files, images }) {
     const value = env.get(variable) || (secret && files.read(secret)?.trim())
     if (value && (isBitnami || !ONLY_BITNAMI.includes(variable))) settings.set(key, value)
   }
-  use(settings)
   return { settings, doubts }
 }
 

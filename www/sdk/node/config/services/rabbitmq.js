@@ -1,7 +1,7 @@
 // A RabbitMQ service: its ports, its default user and virtual host, and its definitions.
 import { closingGaps } from '../../access.js'
 import { DEFINITIONS_BYTES_MAX } from '../compose/service.js'
-import { pairIn, withoutNotes } from './certificates.js'
+import { pairIn } from './certificates.js'
 import { rabbitmqVersionIn } from './image-versions.js'
 import { loginWith, noCertificate, portsOf } from './queue-service.js'
 import { ALL, accountsOf, declaredBy, importedBy, withoutAccess, refusalOfCommand } from './rabbitmq-commands.js'
@@ -263,7 +263,7 @@ function tlsOf({ files }, settings, kind) {
   const checksClients = option('verify') === 'verify_peer' && option('fail_if_no_peer_cert') !== 'false'
   if (checksClients && !ca.includes('-----BEGIN CERTIFICATE'))
     unmet.push({ need: 'tls', cause: `${prefix}.cacertfile names no mounted certificate to check clients with` })
-  return { tls: { ...pair, ...(checksClients && { ca: withoutNotes(ca) }) }, unmet }
+  return { tls: { ...pair, ...(checksClients && { ca }) }, unmet }
 }
 
 /**

@@ -4,7 +4,6 @@ import { protocolWith } from '../../ports/kafka/index.js'
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { listOf, mappingOf, parseYaml, scalarOf } from '../compose/yaml.js'
 import { isFolder } from '../text-files.js'
-import { withoutNotes } from './certificates.js'
 import { placeIn } from './registry.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
@@ -131,8 +130,8 @@ export function readRedpanda(service, senders) {
 
     const ssl = tls && {
       'keystore.location': tls.key_file,
-      'keystore.key': withoutNotes(files.read(scalarOf(tls.key_file))),
-      'keystore.certificate.chain': withoutNotes(files.read(scalarOf(tls.cert_file))),
+      'keystore.key': files.read(scalarOf(tls.key_file)),
+      'keystore.certificate.chain': files.read(scalarOf(tls.cert_file)),
       'truststore.location': tls.truststore_file,
       'client.auth': (isByCertificate || isOn(tls.require_client_auth)) && 'required',
     }

@@ -38,17 +38,6 @@ const MANAGEMENT_PATH =
 /** @param {string[]} words */
 export const isPassive = (words) => PASSIVE_COMMANDS.test(words[0])
 
-/** @param {string} word */
-const programIn = (word) => word.slice(word.lastIndexOf('/') + 1).replace(/\.sh$/, '')
-
-/**
- * True if a command is for a broker, whether or not it seems to change something.
- * @param {string[]} words
- */
-export const callsTool = (words) =>
-  Boolean(changeOf(words)) ||
-  (!isPassive(words) && words.some((word) => TOOLS.some(([tool]) => tool.test(programIn(word)))))
-
 /**
  * Names a command by its tool and subcommand, such as `rabbitmqctl add_user`. Returns undefined if it changes nothing
  * in a broker.
@@ -56,7 +45,7 @@ export const callsTool = (words) =>
  */
 export function changeOf(words) {
   if (isPassive(words)) return undefined
-  const names = words.map(programIn)
+  const names = words.map((word) => word.slice(word.lastIndexOf('/') + 1).replace(/\.sh$/, ''))
   const [client] =
     Object.entries(HTTP_CHANGES).find(
       ([name, flag]) => names.includes(name) && words.some((word) => flag.test(word)),

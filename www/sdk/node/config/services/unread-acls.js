@@ -1,6 +1,7 @@
 // Finds what may change Kafka's ACLs in a service, apart from the calls that tabmq understands. SECURITY.md says what
 // this can't find.
 import { statSync } from 'node:fs'
+import { withoutCommentLines } from '../comments.js'
 import { UNKNOWN } from '../compose/shell.js'
 import { isPassive } from './setup-commands.js'
 import { SOURCE, hasTools, isPath, unreadPartOf } from './unread-setup.js'
@@ -46,7 +47,7 @@ export function unreadRulesOf(service, { isBroker, calls, scriptTexts, allowsEve
 
   const changesAcls = (/** @type {string} */ text) =>
     LIMITS_RIGHTS.test(text) || (allowsEveryone && GRANTS_RIGHTS.test(text))
-  const mentionsChange = (/** @type {string} */ text) => changesAcls(text.replace(/^[ \t]*#.*/gm, ''))
+  const mentionsChange = (/** @type {string} */ text) => changesAcls(withoutCommentLines(text))
   const given = {
     'the healthcheck': [healthcheck],
     'a text in a script': passedOn,
@@ -98,7 +99,7 @@ function filesOf({ files }, programs, unknown) {
 }
 
 /**
- * A file's text, or undefined if it is binary or can't be read.
+ * A file's text as the reader of scripts gets it, '' for a binary file, and undefined if it can't be read.
  * @param {Service['files']} files
  * @param {string} path
  */
@@ -107,7 +108,8 @@ function searchedText(files, path) {
     // A monitor may mount /proc, whose files have no size and may never end.
     const { source } = files.locate(path)
     if (source && statSync(source).size === 0) return ''
-    return files.read(path, SOURCE_BYTES_MAX)
+    const bytes = files.bytes(path, SOURCE_BYTES_MAX)
+    return !SOURCE.test(path) && bytes?.includes(0) ? '' : new TextDecoder().decode(bytes).replace(/\r\n?/g, '\n')
   } catch {
     return undefined
   }
