@@ -9,7 +9,7 @@ import { commentsByName, withoutEnvComments } from '../../../../www/sdk/node/con
 import { withoutConfigComments } from '../../../../www/sdk/node/config/config-file.js'
 import { folderWith } from '../../../support/storage/folders.mjs'
 import { defer, tabmq, until } from '../../../support/node.mjs'
-import { withServices } from './tools.mjs'
+import { plannedIn, withServices } from './tools.mjs'
 
 /** A word in each encoding. The last byte of Shift-JIS's is that of a backslash. */
 const WORDS = { 'Latin-1': '6372e9e9', CP949: 'bcb3c1a48141', 'Shift-JIS': '90dd92e8955c' }
@@ -110,6 +110,27 @@ for (const [encoding, word] of Object.entries(WORDS))
       { image: 'apache/kafka', ports: ['9092'], environment },
     )
     assert.match(JSON.stringify(users), /"ann".*"apples"/)
+  })
+
+for (const [encoding, word] of Object.entries(WORDS))
+  test(`a script may print text in ${encoding}, which gets into no rule`, (t) => {
+    const deny = 'kafka-acls.sh --bootstrap-server k:9092 --add --topic pay --deny-principal'
+    const environment = { KAFKA_AUTHORIZER_CLASS_NAME: 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+    const services = {
+      k: { image: 'apache/kafka', ports: ['9092'], environment },
+      setup: { image: 'apache/kafka', volumes: ['./setup.sh:/setup.sh'], command: 'sh /setup.sh' },
+    }
+    const planOf = (script) =>
+      plannedIn(folderOf(t, { 'compose.yml': JSON.stringify({ services }), 'setup.sh': script }, word), ['compose.yml'])
+
+    const { acls, unenforced, warnings } = planOf(`echo "§... (1)"\n  printf '§.' # §\n${deny} User:eve\necho §.\n`)
+    assert.deepEqual([acls.map(({ principal }) => principal), unenforced, warnings], [['User:eve'], undefined, []])
+
+    const captured = planOf(`who() {\n  echo §.\n}\n${deny} "User:$(who)"\n`)
+    assert.deepEqual(captured.acls ?? [], [])
+    assert.ok(captured.unenforced)
+    for (const line of ['echo §. > users', `echo a; ${deny} User:§.`, `echo "$(${deny} User:§.)"`])
+      assert.match(String(planOf(line).unenforced), /line 1 is not UTF-8/, line)
   })
 
 test('what only looks like a comment is refused with its line', () => {

@@ -14,8 +14,16 @@ initSync({ module: readFileSync(fromRoot('dist/sdk/tabmq_bg.wasm')) })
  * @param {Record<string, string | object>} files
  * @param {Partial<import('../../../../www/sdk/node/config/plan.js').PlanOptions> & { read?: string[] }} [given]
  */
-export function planned(t, files, { read = Object.keys(files).slice(0, 1), ...given } = {}) {
-  const folder = folderWith(t, files)
+export const planned = (t, files, { read = Object.keys(files).slice(0, 1), ...given } = {}) =>
+  plannedIn(folderWith(t, files), read, given)
+
+/**
+ * Like `planned`, for the files of a folder.
+ * @param {string} folder
+ * @param {string[]} read
+ * @param {Partial<import('../../../../www/sdk/node/config/plan.js').PlanOptions>} [given]
+ */
+export function plannedIn(folder, read, given) {
   const texts = read.map((name) => ({ path: join(folder, name), text: readFileSync(join(folder, name), 'utf8') }))
   /** @type {Set<string>} */
   const warnings = new Set()

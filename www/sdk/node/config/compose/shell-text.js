@@ -3,6 +3,15 @@
 /** Stands in a word for what only running the script would tell. */
 export const UNKNOWN = '\0'
 
+/** A line that only prints. */
+const PRINTING = /^[ \t]*(?:echo|printf)[ \t](?!.*\$\()[^\n;&|<>`]*$/gm
+
+/**
+ * Lets such a line have bytes that are not text. They become unknown, in case the script captures its output.
+ * @param {string} script with U+FFFD for those bytes
+ */
+export const withUnknownPrints = (script) => script.replace(PRINTING, (line) => line.replaceAll('\ufffd', UNKNOWN))
+
 /** The greatest length of a replacement's result. */
 const LENGTH_MAX = 1_000_000
 

@@ -4,7 +4,16 @@
 import { posix } from 'node:path'
 import { TextError } from '../../../text.js'
 import { BRACED, QUOTED, SUBSTITUTION, parse } from './shell-syntax.js'
-import { UNKNOWN, applyExpansion, evalTest, fieldsOf, linesOf, outputOf, xargsCommands } from './shell-text.js'
+import {
+  UNKNOWN,
+  applyExpansion,
+  evalTest,
+  fieldsOf,
+  linesOf,
+  outputOf,
+  withUnknownPrints,
+  xargsCommands,
+} from './shell-text.js'
 import { commentsByName, withoutShellComments } from '../comments.js'
 
 export { UNKNOWN }
@@ -802,12 +811,11 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
       : files.targets.find((target) => target.endsWith(posix.join('/', path)))
     budget -= COMMAND_COST + files.targets.length
     try {
-      const text =
-        mounted === undefined
-          ? undefined
-          : files.read(mounted, undefined, commentsByName(mounted, withoutShellComments))
+      if (mounted === undefined) return otherwise
+      const withoutComments = commentsByName(mounted, withoutShellComments)
+      const text = files.read(mounted, undefined, (script) => withUnknownPrints(withoutComments(script)))
       budget -= text?.length ?? 0
-      return text ?? otherwise
+      return text === undefined ? otherwise : withUnknownPrints(text)
     } catch (error) {
       // A binary file or a large file of data is no mistake, but text in another encoding may set a login.
       const isOtherText = error.cause instanceof TextError && !files.bytes(mounted ?? '')?.includes(0)

@@ -3,6 +3,7 @@
 import { statSync } from 'node:fs'
 import { withoutCommentLines } from '../comments.js'
 import { UNKNOWN } from '../compose/shell.js'
+import { withUnknownPrints } from '../compose/shell-text.js'
 import { isPassive } from './setup-commands.js'
 import { SOURCE, hasTools, isPath, unreadPartOf } from './unread-setup.js'
 
@@ -58,7 +59,7 @@ export function unreadRulesOf(service, { isBroker, calls, scriptTexts, allowsEve
   if (part) return `tabmq can't apply ${part} of ${name}`
   const path = filesOf(service, programs, unknown).find((one) => {
     const text = searchedText(service.files, one)
-    return text === undefined ? SOURCE.test(one) : !scriptTexts.has(text) && mentionsChange(text)
+    return text === undefined ? SOURCE.test(one) : !scriptTexts.has(withUnknownPrints(text)) && mentionsChange(text)
   })
   if (path) return `tabmq can't apply the file ${path} of ${name}`
 
