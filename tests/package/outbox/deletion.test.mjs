@@ -215,6 +215,22 @@ test('a deletion ends a retry that was restored from a snapshot', async (t) => {
   await assertRetryHasEnded(app, await app.start(), 'retry')
 })
 
+for (const steps of ['delete, restore', 'delete, run, restore', 'restore, delete'])
+  test(`a retry stays ended after these steps: ${steps}`, async (t) => {
+    let app = await withFailedRecord(t)
+    await app.outbox.retry(app.id)
+    await app.outbox.stop()
+    for (const step of steps.split(', ')) {
+      if (step === 'delete') await DELETIONS.deleteTopics(app)
+      if (step === 'run') await (await app.start()).stop()
+      if (step !== 'restore') continue
+      const snapshot = await app.cluster.snapshot()
+      app = await setUp(t)
+      await app.cluster.restore(snapshot)
+    }
+    await assertRetryHasEnded(app, await app.start(), 'retry')
+  })
+
 test('a retry right after a deletion is sent, although the deletion has ended an earlier one', async (t) => {
   const app = await withFailedRecord(t)
   const { outbox, server, id } = app

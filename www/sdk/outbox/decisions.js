@@ -7,33 +7,35 @@
 //   {"version":2,"call":"…","action":"refuse","tries":1,"message":"…"}
 //
 // An action counts only in the state that `STEPS` names. So if two tabs decide at once, the order of the log says
-// which one has won. Each finds its own record by the random `call`.
+// which one has won. Each finds its own record by the random `call`. One with the field `after` counts only if it
+// follows the decision with that `call`.
 //
-// Letters outlive the outbox's topic, but a retry must not. So the program's decisions have the ids of that topic and
-// of this log. If only the first has changed since, the topic was deleted, and the letter counts as failed. A restore
-// changes both, and version 1 has neither: such a retry holds, and is stored again with the present ids.
+// Letters outlive the outbox's topic, but a retry must not. So it has the ids of that topic and of this log. If only
+// the first has changed, the topic was deleted. A restore changes both, and version 1 has neither. Then the outbox's
+// commits tell, because a restore keeps them, and a deletion does not.
 import { KafkaJSError, parseCommitMetadata } from '../base/index.js'
-import { topicIdOf, unlessUnknown } from '../kafka/index.js'
 import { randomText } from '../platform/index.js'
+import { commitsOf } from './progress.js'
 import { serial } from './serial.js'
 
 const VERSION = 2
 
 /**
  * @typedef {import('./letters.js').Letter} Letter
- * @typedef {'retry' | 'cancel' | 'accept' | 'refuse'} Action
+ * @typedef {'retry' | 'renew' | 'cancel' | 'accept' | 'refuse'} Action
  * @typedef {object} Outcome
  * @property {'failed' | 'retrying' | 'settled'} state
  * @property {number} [tries] those of the last retry, if that has failed too
  * @property {string} [message] its error
- * @property {string} [topicId] that of the outbox's topic when the program decided
+ * @property {string} [call] that of the last decision
+ * @property {string} [topicId] that of the outbox's topic at the time of a retry
  * @property {string} [logId] that of this log at the time
- * @property {boolean} [hasLapsed] true for a retry whose topic was gone at the last refresh
  */
 
 /** @type {Record<Action, { from: Outcome['state'], to: Outcome['state'] }>} */
 const STEPS = {
   retry: { from: 'failed', to: 'retrying' },
+  renew: { from: 'retrying', to: 'retrying' },
   cancel: { from: 'failed', to: 'settled' },
   accept: { from: 'retrying', to: 'settled' },
   refuse: { from: 'retrying', to: 'failed' },
@@ -66,27 +68,35 @@ export class Decisions {
 
   /** @param {Letter} letter */
   outcomeOf(letter) {
-    const outcome = this.#outcomes.get(letter.decisionKey)
-    return outcome && !outcome.hasLapsed ? outcome : UNDECIDED
+    return this.#outcomes.get(letter.decisionKey) ?? UNDECIDED
   }
 
   /**
-   * Stores the retries again that are from a snapshot or of version 1, so that a deletion ends them too.
-   * @param {Letter[]} letters that are to be sent again
+   * Ends the retries whose topic was deleted, and gives the present ids to those of a snapshot or of version 1.
+   * @param {Letter[]} letters
    */
-  renew(letters) {
-    const foreign = letters.filter((letter) => {
-      const { state, logId } = this.outcomeOf(letter)
-      return state === 'retrying' && logId !== this.#logId
-    })
-    return Promise.all(foreign.map((letter) => this.decide(letter, 'retry')))
+  async checkRetries(letters) {
+    const retries = letters
+      .map((letter) => ({ letter, ...this.outcomeOf(letter) }))
+      .filter(({ state }) => state === 'retrying')
+    if (retries.length === 0) return
+    const { topicId, logId } = await this.#ensureTopics()
+    const outdated = retries.filter((retry) => retry.topicId !== topicId || retry.logId !== logId)
+    if (outdated.length === 0) return
+
+    const hasCommits = (await commitsOf(this.#parts.admin, this.#parts.topic)).size > 0
+    await Promise.all(
+      outdated.map((retry) =>
+        this.decide(retry.letter, retry.logId !== logId && hasCommits ? 'renew' : 'refuse', { after: retry.call }),
+      ),
+    )
   }
 
   /**
    * Stores a decision. Resolves with false if another one came first.
    * @param {Letter} letter
    * @param {Action} action
-   * @param {Pick<Outcome, 'tries' | 'message'>} [details]
+   * @param {{ tries?: number, message?: string, after?: string }} [details]
    */
   async decide(letter, action, details) {
     const { topic } = this
@@ -98,7 +108,8 @@ export class Decisions {
         version: VERSION,
         call,
         action,
-        ...(STEPS[action].from === 'failed' ? ids : details),
+        ...(STEPS[action].to === 'retrying' && ids),
+        ...details,
       })
       await this.#parts.producer.send({ topic, messages: [{ partition: 0, key: letter.decisionKey, value }] })
       await this.refresh()
@@ -116,7 +127,7 @@ export class Decisions {
   })
 
   refresh = serial(async () => {
-    const { admin, reader, topic, group } = this.#parts
+    const { reader, group } = this.#parts
     const { topicId: logId, ranges } = await reader.extentOf(this.topic)
     if (logId !== this.#logId) {
       this.#logId = logId
@@ -127,28 +138,14 @@ export class Decisions {
     const { low = 0, high = 0 } = ranges.find(({ partition }) => partition === 0) ?? {}
     for await (const batch of reader.batches(this.topic, { partition: 0, low: Math.max(low, this.next), high })) {
       for (const { key, value } of batch.messages) {
-        const { call, action, ...details } = parseCommitMetadata(String(value), VERSION, group)
+        const { call, action, after, ...details } = parseCommitMetadata(String(value), VERSION, group)
         const step = STEPS[/** @type {Action} */ (action)]
-        const hasWon = step?.from === stateFor(details, this.#outcomes.get(String(key)) ?? UNDECIDED)
-        if (hasWon) this.#outcomes.set(String(key), { ...details, state: step.to })
+        const last = this.#outcomes.get(String(key)) ?? UNDECIDED
+        const hasWon = step?.from === last.state && (after === undefined || after === last.call)
+        if (hasWon) this.#outcomes.set(String(key), { ...details, call, state: step.to })
         if (this.#calls.has(call)) this.#calls.set(call, hasWon)
       }
       this.next = batch.lastOffset + 1
     }
-
-    const retries = [...this.#outcomes.values()].filter((one) => one.state === 'retrying' && one.logId === logId)
-    if (retries.length === 0) return
-    const topicId = await topicIdOf(admin, topic).catch(unlessUnknown)
-    for (const retry of retries) retry.hasLapsed = retry.topicId !== topicId
   })
 }
-
-/**
- * The state that a decision meets. A retry with other ids does not stand in the program's way.
- * @param {Pick<Outcome, 'topicId' | 'logId'>} decision
- * @param {Outcome} outcome
- */
-const stateFor = ({ topicId, logId }, outcome) =>
-  outcome.state === 'retrying' && topicId && (topicId !== outcome.topicId || logId !== outcome.logId)
-    ? 'failed'
-    : outcome.state

@@ -102,6 +102,7 @@ export class Failures {
     await this.#readLetters()
     if (!this.hasLetters) return this.#laterRecords.forget()
     await this.decisions.refresh()
+    await this.decisions.checkRetries([...this.#letters.all.values()])
     const open = this.unsettled.filter(({ row }) => row !== 'superseded')
     if (open.length > 0) this.isTable = await this.#hasRows()
     for (const letter of open) if (!this.isTable || letter.key === null) letter.row = 'current'

@@ -10,7 +10,6 @@ const BYTES_MAX = 1 << 20
  * @param {import('./partitions.js').Partitions} partitions
  */
 export async function queueResends(failures, partitions) {
-  if (partitions.ready.size > 0) await failures.decisions.renew(failures.retrying)
   for (const undelivered of [...partitions.ready]) {
     /** @param {import('./letters.js').Letter} letter */
     const isDue = ({ partition, offset, key, row }) =>

@@ -174,6 +174,8 @@ export class Upstream {
       const commits = await commitsOf(this.#admin, topic)
       await this.#failures.checkLetterTopic(commits)
       const topicId = await this.#retentionGuard.records(topic)
+      // The lack of commits ends the retries of a deleted topic (decisions.js), and the next step makes some.
+      if (commits.size === 0) await this.#failures.refresh()
       await this.#losses.begin(topicId, commits)
     })
     // The dead-letter topic is created before its first record, so that people can watch it.
