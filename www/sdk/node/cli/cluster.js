@@ -28,7 +28,7 @@ import { readPlan } from './config-files.js'
 import { checkListenerConfigs, checkLogFolders, warnOfConflicts, warnOfSpareAddresses } from './conflicts.js'
 import { JournalCommand } from './journal.js'
 import { createGuarded } from './guarded-start.js'
-import { checkReplicas, isNewTo, loadOnce } from './load.js'
+import { checkReplicas, loadOnce } from './load.js'
 import { checkPorts } from './port-check.js'
 import { checkDefinitions } from './definitions-check.js'
 import { checkProtection } from './protection.js'
@@ -331,7 +331,7 @@ async function runCluster() {
     link: linkQueues,
     check: checkAndLoad,
     hasChecks: plan !== undefined || topics.length > 0 || definitions.length > 0,
-    snapshot: snapshot && isNewTo(dataDir, snapshot) ? snapshot : null,
+    loads: Boolean(snapshot),
   })
   undoSettings = Object(cluster)[QUEUE_LINK].undoSettings
   if (dataDir && plan) await ensureStartTopics(cluster, plan.alteredTopics)

@@ -25,15 +25,15 @@ const NO_CLEANING = {
 }
 
 /**
- * Like `createCluster`. It opens twice only for a new snapshot, or for new settings in a start that has checks.
+ * Like `createCluster`. It opens twice only for new settings, in a start that has checks or a snapshot.
  * @param {Options} options
  * @param {object} start
  * @param {(cluster: Cluster) => void} start.link runs at each opening
  * @param {(cluster: Cluster) => Promise<void>} start.check runs once, before the option's topics and ACLs are ensured
  * @param {boolean} start.hasChecks false if, apart from the snapshot, it has nothing that the stored data can refuse
- * @param {{ hasAuthorizer?: boolean } | null} start.snapshot the one that `check` will load
+ * @param {boolean} start.loads true if `check` may load a snapshot
  */
-export async function createGuarded(options, { link, check, hasChecks, snapshot }) {
+export async function createGuarded(options, { link, check, hasChecks, loads }) {
   /** @param {Cluster} cluster */
   function prepare(cluster) {
     link(cluster)
@@ -43,12 +43,12 @@ export async function createGuarded(options, { link, check, hasChecks, snapshot 
   /** @type {StoredSettings} */
   const { settings, fromFiles } = Object(options.dataDir && storedIn(options.dataDir)?.catalog)
   // Settings are stored when the brokers first run, so without them there is no data.
-  if (!settings || !(hasChecks || snapshot)) return createCluster(withCheck)
+  if (!settings || !(hasChecks || loads)) return createCluster(withCheck)
 
   return warningOnce(async () => {
     if (Object.keys(options.config).length > 0) loadConfigChecks()
-    if (!snapshot && !changesSettings(options, settings, fromFiles)) return createCluster(withCheck)
-    await (await openWithoutCleaning(withCheck, Boolean(snapshot?.hasAuthorizer))).close()
+    if (!changesSettings(options, settings, fromFiles)) return createCluster(withCheck)
+    await (await openWithoutCleaning(withCheck, loads)).close()
     return createCluster({ ...options, ...{ [PREPARE]: link } })
   })
 }
@@ -67,7 +67,7 @@ function changesSettings({ profile, config, [NAMES_IN_FILES]: namesInFiles }, se
 /**
  * The folder keeps its earlier settings, so that not even a crash leaves it with `NO_CLEANING`.
  * @param {Options} options
- * @param {boolean} storesAuthorizer true if data is loaded that must never be served without one
+ * @param {boolean} storesAuthorizer true if data may be loaded, which a crash must not leave without its rules
  */
 function openWithoutCleaning(options, storesAuthorizer) {
   const given = Object.entries(options.config)

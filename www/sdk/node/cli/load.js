@@ -41,16 +41,6 @@ export function checkReplicas(snapshot, specs, { brokers, folder }) {
 }
 
 /**
- * True unless the data folder has loaded the snapshot at an earlier start.
- * @param {string | undefined} folder
- * @param {Snapshot} snapshot
- */
-export function isNewTo(folder, snapshot) {
-  const digest = digestOf(snapshot)
-  return !folder || !loadedIn(folder).some((one) => one.digest === digest)
-}
-
-/**
  * Resolves with what it has loaded, or with undefined if the folder has the snapshot already.
  * @param {import('../../index.js').Cluster} cluster
  * @param {Snapshot} snapshot
