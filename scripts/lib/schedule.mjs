@@ -14,6 +14,8 @@ export const TIERS = ['quick', 'ci', 'more', 'tools', 'release', 'compare']
  */
 
 const ROW = /^(?<tier>\w+)\s+(?:(?<folder>\S+\/)|(?<name>\S+\.[cm]?js)(?:\s+(?<flag>alone|slow))?)(?:\s+#.*)?$/
+/** No tier would select both such a test and its parent. */
+const TAGGED_SUBTEST = /\bt\.test\(\s*(['"`]).*?\1,\s*\{[^}]*\btags: /
 const COMPARISON = 'compare.mjs'
 
 /**
@@ -37,7 +39,9 @@ export function readSchedule(table) {
   }
   return paths.map((path) => {
     const { tier, flag } = files.get(path) ?? { tier: defaultTier(path) }
-    const tags = tagsIn(readFileSync(path, 'utf8')).filter((tag) => tag !== tier)
+    const source = readFileSync(path, 'utf8')
+    if (TAGGED_SUBTEST.test(source)) throw new Error(`${relative(root, path)}: only a top-level test may have a tag`)
+    const tags = tagsIn(source).filter((tag) => tag !== tier)
     return { path, tier, tags, isAlone: flag === 'alone', isSlow: flag === 'slow' }
   })
 }

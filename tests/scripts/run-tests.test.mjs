@@ -219,4 +219,8 @@ test('a wrong tier, setting, place or row gets a sentence', async (t) => {
     await writeFile(path('schedule.txt'), rows)
     await refused(words, 'quick')
   }
+  await writeFile(path('schedule.txt'), 'quick ./')
+  const options = '{ tags: [] }'
+  await writeFile(path('plain.test.mjs'), `${PLAIN}test('whole', (t) => t.test('part', ${options}, () => {}))`)
+  await refused(/plain.test.mjs: only a top-level test may have a tag/, 'quick')
 })
