@@ -94,15 +94,14 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
   const fromCurrentFiles = namesInFiles.flatMap((name) =>
     typeof config[name] === 'string' ? [[name, config[name]]] : [],
   )
-  // A folder that has run without files has kept everything, which Kafka's defaults would delete at once.
-  const earlierDefaults = fromFiles ? {} : NO_EXPIRY
-  return {
-    stored: settings && {
-      ...settings,
-      config: { ...earlierDefaults, ...Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry))) },
-    },
-    fromFiles: Object.fromEntries(fromCurrentFiles),
+  const rest = settings && {
+    ...settings,
+    config: Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry))),
   }
+  // A folder that has run without files has kept everything, which Kafka's defaults would delete at once. It has each
+  // setting of `NO_EXPIRY`, though a file may have replaced the value.
+  const mayHaveKeptAll = !fromFiles || missingExpiries(settings?.config ?? {}).length === 0
+  return { stored: rest && mayHaveKeptAll ? withNoExpiry(rest) : rest, fromFiles: Object.fromEntries(fromCurrentFiles) }
 }
 
 /**
@@ -112,9 +111,16 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
  * @returns {Settings}
  */
 export function withNoExpiry(settings) {
-  const named = new Set(Object.keys(settings.config).map(withoutUnit))
-  const defaults = Object.entries(NO_EXPIRY).filter(([name]) => !named.has(withoutUnit(name)))
-  return { ...settings, config: { ...settings.config, ...Object.fromEntries(defaults) } }
+  return { ...settings, config: { ...settings.config, ...Object.fromEntries(missingExpiries(settings.config)) } }
+}
+
+/**
+ * The entries of `NO_EXPIRY` that a config has in no unit.
+ * @param {Settings['config']} config
+ */
+function missingExpiries(config) {
+  const named = new Set(Object.keys(config).map(withoutUnit))
+  return Object.entries(NO_EXPIRY).filter(([name]) => !named.has(withoutUnit(name)))
 }
 
 /**

@@ -142,6 +142,7 @@ test(
     assert.equal(await start('server.properties'), '-1')
     assert.equal(await start('server.properties'), '-1')
     assert.equal(await start('brief.properties'), '120000')
+    assert.equal(await start('server.properties'), '-1')
   },
 )
 
