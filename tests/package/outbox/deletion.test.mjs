@@ -68,6 +68,16 @@ for (const [name, deleteAll] of Object.entries(DELETIONS)) {
     assert.deepEqual(await outbox.failed(), [])
   })
 
+  test(`flush resolves after ${name} if the server had all records`, async (t) => {
+    const app = await setUp(t)
+    const outbox = await app.start()
+    await app.write('delivered')
+    await outbox.flush()
+    await deleteAll(app)
+    await outbox.flush()
+    await outbox.flush()
+  })
+
   test(`${name} aborts the request that is running`, async (t) => {
     const app = await setUp(t)
     let request

@@ -12,6 +12,7 @@ import { after } from './timer.js'
  * @property {import('./counter.js').Counter} counter
  * @property {import('./failures.js').Failures} failures
  * @property {import('./losses.js').Losses} losses
+ * @property {import('./retention-guard.js').RetentionGuard} retentionGuard
  * @property {AbortSignal} stopped
  * @property {() => void} wake ends the pauses of the tab that sends
  */
@@ -47,7 +48,13 @@ export async function flush(parts, { timeout, signal }) {
 async function untilDelivered(parts, ended) {
   const { told } = parts.losses
   await Promise.allSettled(parts.counter.pendingWrites)
-  const { topicId, ranges } = await parts.reader.extentOf(parts.topic)
+  // A topic that was deleted before the call would otherwise fail each flush until somebody writes to it.
+  let extent = await parts.reader.extentOf(parts.topic)
+  if (!extent.topicId) {
+    await parts.retentionGuard.records(parts.topic)
+    extent = await parts.reader.extentOf(parts.topic)
+  }
+  const { topicId, ranges } = extent
   const ends = new Map(ranges.map(({ partition, high }) => [partition, high]))
   parts.wake()
 

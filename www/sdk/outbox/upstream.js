@@ -299,9 +299,17 @@ export class Upstream {
 
   /** @type {Api['flush']} */
   flush = async (options = {}) => {
-    const parts = { topic: this.topic, reader: this.#reader, counter: this.#counter, failures: this.#failures }
-    const wake = () => this.#askAllTabs('wake')
-    await flush({ ...parts, losses: this.#losses, stopped: this.#stopping.signal, wake }, check(options, FLUSH))
+    const parts = {
+      topic: this.topic,
+      reader: this.#reader,
+      counter: this.#counter,
+      failures: this.#failures,
+      losses: this.#losses,
+      retentionGuard: this.#retentionGuard,
+      stopped: this.#stopping.signal,
+      wake: () => this.#askAllTabs('wake'),
+    }
+    await flush(parts, check(options, FLUSH))
   }
 
   /** @type {Api['failed']} */
