@@ -13,6 +13,7 @@ import { plannedIn, withServices } from './tools.mjs'
 
 /** A word in each encoding. The last byte of Shift-JIS's is that of a backslash. */
 const WORDS = { 'Latin-1': '6372e9e9', CP949: 'bcb3c1a48141', 'Shift-JIS': '90dd92e8955c' }
+const JAVA_NAMES = { 'Latin-1': 'ISO8859_1', CP949: 'MS949', 'Shift-JIS': 'MS932' }
 
 /** The bytes of an ASCII text, with a word in place of each `§`. */
 const bytesOf = (text, word) => Buffer.from(text.replaceAll('§', Buffer.from(word, 'hex').toString('latin1')), 'latin1')
@@ -77,8 +78,7 @@ for (const [encoding, word] of Object.entries(WORDS))
     const usersOf = (...given) => mounting(...given).queueServices[0].users
 
     const activemq = {
-      'activemq.xml':
-        '<?xml version="1.0" encoding="ISO-8859-1"?><!-- §\n§ --><broker><jaasAuthenticationPlugin/></broker>',
+      'activemq.xml': `<?xml version="1.0" encoding="${JAVA_NAMES[encoding]}"?><!-- §\n§ --><broker><jaasAuthenticationPlugin/></broker>`,
       'login.config': '/* §\n§ */ activemq { PropertiesLoginModule required; }; // §',
       'users.properties': '# §\nann=apples\n',
     }

@@ -75,10 +75,11 @@ export function readText(path, bytesMax, withoutComments) {
  * The encoding in an XML declaration. It doesn't matter for ASCII, and Java knows more names than `TextDecoder`.
  * @param {Buffer} bytes
  */
-const declaredEncoding = (bytes) =>
-  isAscii(bytes)
-    ? undefined
-    : /^<\?xml\s[^>]*encoding\s*=\s*["'](?!utf)([\w.-]+)/i.exec(bytes.toString('latin1', 0, 200))?.[1]
+function declaredEncoding(bytes) {
+  if (isAscii(bytes)) return undefined
+  const name = /^<\?xml\s[^>]*encoding\s*=\s*["'](?!utf)([\w.-]+)/i.exec(bytes.toString('latin1', 0, 200))?.[1]
+  return name?.replace(/^(ms|cp|x-windows-)949$/i, 'windows-949').replace(/^iso8859_/i, 'iso-8859-')
+}
 
 /**
  * Puts a file's path before the errors of reading it.
