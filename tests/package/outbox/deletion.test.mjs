@@ -68,13 +68,13 @@ for (const [name, deleteAll] of Object.entries(DELETIONS)) {
     assert.deepEqual(await outbox.failed(), [])
   })
 
-  test(`flush resolves after ${name} if the server had all records`, async (t) => {
+  test(`at most one flush tells of ${name}`, async (t) => {
     const app = await setUp(t)
     const outbox = await app.start()
     await app.write('delivered')
     await outbox.flush()
     await deleteAll(app)
-    await outbox.flush()
+    await outbox.flush().catch((error) => assert.equal(error.coded.code, 'outboxTopicDeleted'))
     await outbox.flush()
   })
 
@@ -240,6 +240,26 @@ for (const steps of ['delete, restore', 'delete, run, restore', 'restore, delete
     }
     await assertRetryHasEnded(app, await app.start(), 'retry')
   })
+
+test('an outbox starts although it can not store the end of a retry', async (t) => {
+  const app = await withFailedRecord(t)
+  await app.outbox.retry(app.id)
+  await app.outbox.stop()
+  await DELETIONS.deleteTopics(app)
+  const fault = app.cluster.injectFault({
+    api: 'Produce',
+    topic: '__outbox.dlq.notes',
+    error: 'KAFKA_STORAGE_ERROR',
+    count: 'always',
+  })
+  const outbox = await app.start()
+  app.server.answer = () => 200
+  await app.write('first')
+  await until('a record has arrived', () => app.server.accepted.length > 0)
+  assert.deepEqual(app.server.accepted.splice(0), ['first'])
+  fault.clear()
+  await assertRetryHasEnded(app, outbox, 'retry')
+})
 
 test('a retry right after a deletion is sent, although the deletion has ended an earlier one', async (t) => {
   const app = await withFailedRecord(t)

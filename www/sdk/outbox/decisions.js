@@ -6,39 +6,45 @@
 //   {"version":2,"call":"…","action":"retry","topicId":"…","logId":"…"}
 //   {"version":2,"call":"…","action":"refuse","tries":1,"message":"…"}
 //
-// An action counts only in the state that `STEPS` names. So if two tabs decide at once, the order of the log says
-// which one has won. Each finds its own record by the random `call`. One with the field `after` counts only if it
-// follows the decision with that `call`.
+// An action counts in the state that `STEPS` names, or if its field `after` has the `call` of the last one that
+// counted. So if two tabs decide at once, the order of the log says which one has won. Each finds its own record by the
+// random `call`.
 //
 // Letters outlive the outbox's topic, but a retry must not. So it has the ids of that topic and of this log. If only
 // the first has changed, the topic was deleted. A restore changes both, and version 1 has neither. Then the outbox's
 // commits tell, because a restore keeps them, and a deletion does not.
 import { KafkaJSError, parseCommitMetadata } from '../base/index.js'
-import { randomText } from '../platform/index.js'
+import { topicIdOf, unlessUnknown } from '../kafka/index.js'
+import { randomText, within } from '../platform/index.js'
 import { commitsOf } from './progress.js'
 import { serial } from './serial.js'
 
 const VERSION = 2
+/** How long a check waits for its writes, in ms. If the storage is full, they need the outbox to go on. */
+const WRITE_MS = 1000
 
 /**
  * @typedef {import('./letters.js').Letter} Letter
- * @typedef {'retry' | 'renew' | 'cancel' | 'accept' | 'refuse'} Action
+ * @typedef {'retry' | 'cancel' | 'accept' | 'refuse' | 'renew' | 'end'} Action
  * @typedef {object} Outcome
  * @property {'failed' | 'retrying' | 'settled'} state
  * @property {number} [tries] those of the last retry, if that has failed too
  * @property {string} [message] its error
- * @property {string} [call] that of the last decision
+ * @property {unknown} [call] that of the last decision
  * @property {string} [topicId] that of the outbox's topic at the time of a retry
  * @property {string} [logId] that of this log at the time
+ * @property {boolean} [hasEnded] true once this tab has found a retry's topic deleted
+ * @property {boolean} [isBeingReplaced] true once this tab stores its `end` or `renew`
  */
 
-/** @type {Record<Action, { from: Outcome['state'], to: Outcome['state'] }>} */
+/** @type {Record<Action, { from?: Outcome['state'], to: Outcome['state'] }>} */
 const STEPS = {
   retry: { from: 'failed', to: 'retrying' },
-  renew: { from: 'retrying', to: 'retrying' },
   cancel: { from: 'failed', to: 'settled' },
   accept: { from: 'retrying', to: 'settled' },
   refuse: { from: 'retrying', to: 'failed' },
+  renew: { to: 'retrying' },
+  end: { to: 'failed' },
 }
 
 /** @type {Outcome} */
@@ -68,7 +74,8 @@ export class Decisions {
 
   /** @param {Letter} letter */
   outcomeOf(letter) {
-    return this.#outcomes.get(letter.decisionKey) ?? UNDECIDED
+    const outcome = this.#outcomes.get(letter.decisionKey)
+    return outcome && !outcome.hasEnded ? outcome : UNDECIDED
   }
 
   /**
@@ -76,42 +83,58 @@ export class Decisions {
    * @param {Letter[]} letters
    */
   async checkRetries(letters) {
-    const retries = letters
-      .map((letter) => ({ letter, ...this.outcomeOf(letter) }))
-      .filter(({ state }) => state === 'retrying')
+    const { admin, topic } = this.#parts
+    const retries = letters.flatMap(({ decisionKey: key }) => {
+      const retry = this.#outcomes.get(key)
+      return retry?.state === 'retrying' ? [{ key, retry }] : []
+    })
     if (retries.length === 0) return
-    const { topicId, logId } = await this.#ensureTopics()
-    const outdated = retries.filter((retry) => retry.topicId !== topicId || retry.logId !== logId)
+
+    const logId = this.#logId
+    const topicId = await topicIdOf(admin, topic).catch(unlessUnknown)
+    const outdated = retries.filter(({ retry }) => retry.topicId !== topicId || retry.logId !== logId)
     if (outdated.length === 0) return
 
-    const hasCommits = (await commitsOf(this.#parts.admin, this.#parts.topic)).size > 0
-    await Promise.all(
-      outdated.map((retry) =>
-        this.decide(retry.letter, retry.logId !== logId && hasCommits ? 'renew' : 'refuse', { after: retry.call }),
-      ),
-    )
+    const hasCommits = topicId !== undefined && (await commitsOf(admin, topic)).size > 0
+    for (const { retry } of outdated) retry.hasEnded ||= retry.logId === logId || !hasCommits
+    // After a reset, a write would create the log again.
+    if ((await topicIdOf(admin, this.topic).catch(unlessUnknown)) !== logId) return
+
+    const writes = outdated.map(async ({ key, retry }) => {
+      if (retry.isBeingReplaced) return
+      retry.isBeingReplaced = true
+      const decision = retry.hasEnded ? { action: 'end' } : { action: 'renew', topicId, logId }
+      // The next check tries again.
+      await this.#append(key, { ...decision, after: retry.call }).catch(() => (retry.isBeingReplaced = false))
+    })
+    await within(WRITE_MS, Promise.all(writes), Error).catch(() => {})
   }
 
   /**
    * Stores a decision. Resolves with false if another one came first.
    * @param {Letter} letter
-   * @param {Action} action
-   * @param {{ tries?: number, message?: string, after?: string }} [details]
+   * @param {'retry' | 'cancel' | 'accept' | 'refuse'} action
+   * @param {Pick<Outcome, 'tries' | 'message'>} [details]
    */
-  async decide(letter, action, details) {
+  async decide({ decisionKey }, action, details) {
+    const last = this.#outcomes.get(decisionKey)
+    const after = last?.hasEnded ? last.call : undefined
+    const ids = await this.#ensureTopics()
+    return this.#append(decisionKey, { action, after, ...(action === 'retry' ? ids : details) })
+  }
+
+  /**
+   * Resolves with true if the decision counts.
+   * @param {string} key
+   * @param {object} decision
+   */
+  async #append(key, decision) {
     const { topic } = this
     const call = randomText()
+    const value = JSON.stringify({ version: VERSION, call, ...decision })
     this.#calls.set(call, undefined)
     try {
-      const ids = await this.#ensureTopics()
-      const value = JSON.stringify({
-        version: VERSION,
-        call,
-        action,
-        ...(STEPS[action].to === 'retrying' && ids),
-        ...details,
-      })
-      await this.#parts.producer.send({ topic, messages: [{ partition: 0, key: letter.decisionKey, value }] })
+      await this.#parts.producer.send({ topic, messages: [{ partition: 0, key, value }] })
       await this.refresh()
       const hasWon = this.#calls.get(call)
       if (hasWon === undefined) throw new KafkaJSError(`Topic '${topic}' has lost a record that was just written`)
@@ -141,7 +164,7 @@ export class Decisions {
         const { call, action, after, ...details } = parseCommitMetadata(String(value), VERSION, group)
         const step = STEPS[/** @type {Action} */ (action)]
         const last = this.#outcomes.get(String(key)) ?? UNDECIDED
-        const hasWon = step?.from === last.state && (after === undefined || after === last.call)
+        const hasWon = Boolean(step) && (step.from === last.state || (after !== undefined && after === last.call))
         if (hasWon) this.#outcomes.set(String(key), { ...details, call, state: step.to })
         if (this.#calls.has(call)) this.#calls.set(call, hasWon)
       }

@@ -48,13 +48,9 @@ export async function flush(parts, { timeout, signal }) {
 async function untilDelivered(parts, ended) {
   const { told } = parts.losses
   await Promise.allSettled(parts.counter.pendingWrites)
-  // A topic that was deleted before the call would otherwise fail each flush until somebody writes to it.
-  let extent = await parts.reader.extentOf(parts.topic)
-  if (!extent.topicId) {
-    await parts.retentionGuard.records(parts.topic)
-    extent = await parts.reader.extentOf(parts.topic)
-  }
-  const { topicId, ranges } = extent
+  const { topicId, ranges } = await parts.reader.extentOf(parts.topic)
+  // Otherwise each flush would report the deletion, until somebody writes to the topic.
+  if (!topicId) await parts.retentionGuard.records(parts.topic)
   const ends = new Map(ranges.map(({ partition, high }) => [partition, high]))
   parts.wake()
 
