@@ -81,16 +81,18 @@ async function open(options, signal) {
     await asking(() => ownership.open(waitForTransitions(key)), signal)
     const cluster = new ClusterTab(options.name, feed, ownership, key, options)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
+    let hasLoaded
     try {
       const { acls, topics, prepare } = options
       // Each step changes all or nothing, so only those after the first need a check.
       if (prepare) await ensureStartAcls(cluster, acls, signal, true)
       if (prepare || acls.length > 0) await ensureStartTopics(cluster, topics, signal, true)
-      await prepare?.(cluster)
+      hasLoaded = await prepare?.(cluster)
       await ensureStartAcls(cluster, acls, signal)
       await ensureStartTopics(cluster, topics, signal)
     } catch (error) {
-      await ownership.cluster?.undoSettings()
+      // Loaded data must not lose its authorizer.
+      if (!hasLoaded) await ownership.cluster?.undoSettings()
       throw error
     }
     cluster.closed.throwIfAborted()
