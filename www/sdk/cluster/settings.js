@@ -96,7 +96,7 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
   )
   const rest = settings && {
     ...settings,
-    config: Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry))),
+    config: Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry) && config[entry[0]] !== null)),
   }
   // A folder that has run without files has kept everything, which Kafka's defaults would delete at once. It has each
   // setting of `NO_EXPIRY`, though a file may have replaced the value.
