@@ -129,7 +129,7 @@ for (const [encoding, word] of Object.entries(WORDS))
     const captured = planOf(`who() {\n  echo §.\n}\n${deny} "User:$(who)"\n`)
     assert.deepEqual(captured.acls ?? [], [])
     assert.ok(captured.unenforced)
-    for (const line of ['echo §. > users', `echo a; ${deny} User:§.`, `echo "$(${deny} User:§.)"`])
+    for (const line of ['echo §. > users', 'echo §. # a; b', `echo a; ${deny} User:§.`, `echo "$(${deny} User:§.)"`])
       assert.match(String(planOf(line).unenforced), /line 1 is not UTF-8/, line)
   })
 

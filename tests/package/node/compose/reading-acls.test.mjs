@@ -300,6 +300,7 @@ test('a rule keeps the ports closed in whatever way it reaches a program that ta
   const causeOf = (job) => withServices(t, { k: k(ON), job }, { 'play.yml': '- kafka_acl: {}' }).unenforced
   assert.match(causeOf({ image: 'tools', environment: { RULE: deny } }), /the variables of job/)
   assert.match(causeOf({ image: 'tools', volumes: ['.:/d'], command: 'ansible-playbook play.yml' }), /\/d\/play.yml/)
+  assert.match(causeOf({ image: 'tools', volumes: ['.:/d'], command: 'apply --file=/d/play.yml' }), /\/d\/play.yml/)
 
   // These reach only the tool.
   for (const script of [

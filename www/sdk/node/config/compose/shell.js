@@ -813,7 +813,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
     try {
       if (mounted === undefined) return otherwise
       const withoutComments = commentsByName(mounted, withoutShellComments)
-      const text = files.read(mounted, undefined, (script) => withUnknownPrints(withoutComments(script)))
+      const text = files.read(mounted, undefined, (script) => withoutComments(withUnknownPrints(script)))
       budget -= text?.length ?? 0
       return text === undefined ? otherwise : withUnknownPrints(text)
     } catch (error) {

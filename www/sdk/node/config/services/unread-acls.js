@@ -1,6 +1,7 @@
 // Finds what may change Kafka's ACLs in a service, apart from the calls that tabmq understands. SECURITY.md says what
 // this can't find.
 import { statSync } from 'node:fs'
+import { posix } from 'node:path'
 import { withoutCommentLines } from '../comments.js'
 import { UNKNOWN } from '../compose/shell.js'
 import { withUnknownPrints } from '../compose/shell-text.js'
@@ -86,7 +87,11 @@ export function unreadRulesOf(service, { isBroker, calls, scriptTexts, allowsEve
  * @param {string[][]} unknown
  */
 function filesOf({ files }, programs, unknown) {
-  const names = [...programs.flat().filter((word) => SOURCE.test(word)), ...unknown.flat().filter(isPath)]
+  const paths = unknown
+    .flat()
+    .map((word) => word.replace(/^-[\w-]+=/, ''))
+    .filter(isPath)
+  const names = [...programs.flat().filter((word) => SOURCE.test(word)), ...paths].map((name) => posix.normalize(name))
   const named = [...new Set(names)].flatMap((word) => files.find(word))
   const mounted = files.targets.flatMap((target) => {
     try {
