@@ -35,6 +35,10 @@ impl Damage {
         if hole.is_empty() {
             return;
         }
+        debug_assert!(
+            self.holes.is_sorted_by(|a, b| a.end < b.start),
+            "holes ascend and don't touch"
+        );
         let first = self.holes.partition_point(|known| known.end < hole.start);
         let end = self.holes.partition_point(|known| known.start <= hole.end);
         for known in self.holes.drain(first..end) {

@@ -57,6 +57,11 @@ impl EpochCache {
         if self.latest()? == requested {
             return Some((requested, log_end));
         }
+        debug_assert!(
+            self.entries
+                .is_sorted_by(|a, b| a.epoch < b.epoch && a.start <= b.start),
+            "epochs and their offsets ascend"
+        );
         let higher = self.entries.iter().find(|entry| entry.epoch > requested)?;
         let floor = self
             .entries

@@ -160,6 +160,10 @@ impl IoQueue {
     /// Makes the append at the end of the queue flush the log. Call it after `append` or
     /// `put_rows`. `log_start`: the log start offset that the flush makes durable.
     pub(crate) fn request_flush(&mut self, log_start: Offset) {
+        debug_assert!(
+            matches!(self.pending.back(), Some(Pending::Append { .. })),
+            "a flush needs an append to carry it"
+        );
         if let Some(Pending::Append { start, .. }) = self.pending.back_mut() {
             *start = Some(log_start);
         }

@@ -449,6 +449,14 @@ impl PartitionLog {
 
     /// The operations to submit now, in order.
     pub fn take_io(&mut self) -> Vec<IoOp> {
+        debug_assert!(
+            self.log_start <= self.durable_end,
+            "only durable records are deleted"
+        );
+        debug_assert!(
+            self.durable_end <= self.log_end,
+            "storage is never ahead of memory"
+        );
         self.queue.flush_messages = self.config.flush_messages;
         self.queue.claim = self.config.claim;
         self.queue.take()
@@ -486,6 +494,7 @@ impl PartitionLog {
             }
             (Some(Outstanding::Rewrite), IoResult::Done) => self.slice_rewritten(),
             (Some(Outstanding::Append { end, start }), IoResult::Done) => {
+                debug_assert!(end <= self.log_end, "a truncation clamps queued appends");
                 self.durable_start = start.unwrap_or(self.durable_start);
                 self.durable_end = self.durable_end.max(end);
                 self.evict();
@@ -550,6 +559,7 @@ impl PartitionLog {
         let (Some(first), Some(last)) = (batches.first(), batches.last()) else {
             return Err(AppendError::NoBatches);
         };
+        debug_assert!(self.check_writable().is_ok(), "the log takes appends");
         let first_offset = first.facts.base;
         let last_offset = last.facts.last();
         let size: usize = batches.iter().map(|batch| batch.facts.size).sum();
@@ -590,6 +600,19 @@ impl PartitionLog {
     /// Adds one batch to the indexes, to the queue of writes and to the tail.
     fn append_batch(&mut self, batch: Batch, begins_chunk: bool) {
         let facts = batch.facts;
+        debug_assert!(facts.base >= self.log_end, "offsets ascend");
+        debug_assert!(
+            facts.epoch.is_none() || facts.epoch >= self.epochs.latest(),
+            "epochs never go back"
+        );
+        debug_assert_eq!(
+            self.tail
+                .last()
+                .map_or(self.tail.start(), |chunk| chunk.next),
+            self.log_end,
+            "the tail ends where the log ends"
+        );
+
         let index_bytes = Segment::index_bytes(self.config.segment_bytes);
         if let Some(epoch) = facts.epoch {
             self.epochs.assign(epoch, facts.base);

@@ -197,6 +197,10 @@ impl PartitionLog {
 
     /// Handles a failed write: truncates the log in memory to its durable end.
     pub(super) fn write_failed(&mut self, deletion: bool) {
+        debug_assert!(
+            self.tail.start() <= self.durable_end,
+            "the tail has all that is not durable"
+        );
         self.must_repeat_deletion |= self.queue.void() | deletion;
         self.abort_cleaning();
         let had_failed = std::mem::replace(&mut self.failed, true);
@@ -275,6 +279,7 @@ impl PartitionLog {
 
     /// Truncates the log in memory to `to`. Starts a scan if `to` is below the tail.
     fn truncate_in_memory(&mut self, to: Offset) {
+        debug_assert!(to <= self.log_end, "a truncation never extends the log");
         self.abort_cleaning();
         self.truncations += 1;
         let scanning = self.forget_scan();

@@ -278,6 +278,11 @@ impl Role {
             return;
         }
 
+        debug_assert_eq!(
+            node.state.voted_for,
+            Some(node.id),
+            "a leader has voted for itself"
+        );
         let granted: Vec<BrokerId> = candidacy.granted.iter().copied().collect();
         let start = node.log.log_end_offset();
         let fetch_timeout = node.config.quorum_fetch_timeout();

@@ -41,6 +41,17 @@ impl PendingIo {
 
     /// Removes an operation that has ended, and returns its purpose.
     pub(super) fn ended(&mut self, io: IoId) -> Option<IoPurpose> {
+        debug_assert!(
+            self.0
+                .iter()
+                .take_while(|(id, _)| **id < io)
+                .all(|(_, earlier)| !matches!(
+                    (earlier, self.0.get(&io)),
+                    (IoPurpose::Log, Some(IoPurpose::Log))
+                        | (IoPurpose::State, Some(IoPurpose::State))
+                )),
+            "the operations of the log, and those of the state, complete in order"
+        );
         self.0.remove(&io)
     }
 }

@@ -188,6 +188,16 @@ impl LeaderState {
         let reached = ends.get(majority - 1).map(|reached| own_end.min(*reached));
         let reached =
             reached.filter(|reached| *reached > self.epoch_start && *reached > node.high_watermark);
+        if let Some(reached) = reached {
+            debug_assert!(
+                reached <= node.log.durable_end_offset(),
+                "a leader counts only its durable records"
+            );
+            debug_assert!(
+                ends.iter().filter(|end| **end >= reached).count() >= node.majority(),
+                "a majority has every committed record"
+            );
+        }
         node.high_watermark = reached.unwrap_or(node.high_watermark);
         reached.is_some()
     }

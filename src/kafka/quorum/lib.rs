@@ -365,6 +365,10 @@ impl Quorum {
             (IoPurpose::State, result) => {
                 node.outbox
                     .state_written(!matches!(result, IoResult::Failed(_)));
+                #[cfg(debug_assertions)]
+                if node.state_is_stored() {
+                    node.durable_vote = (node.state.epoch, node.state.voted_for);
+                }
                 match result {
                     IoResult::Failed(error) => self.storage_failed(turn, error.coded()),
                     _ => {
@@ -393,7 +397,19 @@ impl Quorum {
 
     fn log_written(&mut self, turn: &mut Turn<'_>, result: &IoResult) {
         let Quorum { node, role, .. } = self;
+        #[cfg(debug_assertions)]
+        let committed_end = node.high_watermark.min(node.log.log_end_offset());
         let outcome = node.log.io_done(result);
+        // The known bug is left to the simulator, as the proof that its own invariant can fail.
+        #[cfg(debug_assertions)]
+        if matches!(outcome, IoOutcome::Failed { .. })
+            && !mutated(Mutation::FollowerCommitsUnflushedTail)
+        {
+            debug_assert!(
+                committed_end <= node.log.log_end_offset(),
+                "a failed write removes no committed record"
+            );
+        }
         if node.voters.truncate(node.log.log_end_offset()) {
             role.voters_changed(node, turn.now);
         }

@@ -60,6 +60,9 @@ pub(super) struct Node {
     pub(super) rng: Rng,
     /// The epoch, the vote and the directory id.
     pub(super) state: QuorumState,
+    /// The epoch and the vote that storage is known to have.
+    #[cfg(debug_assertions)]
+    pub(super) durable_vote: (LeaderEpoch, Option<BrokerId>),
     /// The leader of the epoch, as far as this node knows; this node itself while it leads.
     /// `Role::enter` sets it.
     pub(super) leader: Option<BrokerId>,
@@ -113,6 +116,8 @@ impl Node {
             config: config.clone(),
             rng,
             state,
+            #[cfg(debug_assertions)]
+            durable_vote: (state.epoch, state.voted_for),
             leader: None,
             voters,
             log,
@@ -248,6 +253,17 @@ impl Node {
     /// Writes the epoch and the vote. Messages of the new epoch are held back until they are
     /// durable.
     pub(super) fn persist(&mut self, turn: &mut Turn<'_>) {
+        #[cfg(debug_assertions)]
+        {
+            let (epoch, vote) = self.durable_vote;
+            let keeps_vote = vote.is_none() || vote == self.state.voted_for;
+            debug_assert!(self.state.epoch >= epoch, "the epoch never goes back");
+            debug_assert!(
+                self.state.epoch > epoch || keeps_vote,
+                "one vote in an epoch"
+            );
+        }
+
         // The write is flushed to the disk, like the log's appends: Raft relies on nodes that
         // forget neither their vote nor their log.
         let key = QUORUM_STATE_KEY.to_owned();
@@ -269,6 +285,17 @@ impl Node {
         self.outbox.writes == 0 && !self.outbox.unstored
     }
 
+    /// Call it where a message leaves this node.
+    #[cfg(debug_assertions)]
+    #[track_caller]
+    pub(super) fn assert_vote_is_durable(&self) {
+        debug_assert_eq!(
+            (self.state.epoch, self.state.voted_for),
+            self.durable_vote,
+            "the epoch and the vote are durable before a message is sent"
+        );
+    }
+
     /// Answers a request, now or when the epoch and the vote are durable.
     pub(super) fn reply(
         &mut self,
@@ -278,6 +305,8 @@ impl Node {
     ) {
         let reply = Reply::Response(response.into());
         if self.state_is_stored() || mutated(Mutation::VoteBeforePersisted) {
+            #[cfg(debug_assertions)]
+            self.assert_vote_is_durable();
             turn.fx.replies.push_back((token, reply));
         } else {
             self.outbox.held.push_back(Held::Reply(token, reply));
@@ -295,6 +324,8 @@ impl Node {
     ) {
         let body = body.into();
         if self.state_is_stored() {
+            #[cfg(debug_assertions)]
+            self.assert_vote_is_durable();
             let timeout = self.config.quorum_request_timeout();
             let id = turn
                 .fx
@@ -314,6 +345,8 @@ impl Node {
     /// then calls this function again for the remaining messages.
     pub(super) fn release_held(&mut self, turn: &mut Turn<'_>) -> bool {
         while self.state_is_stored() {
+            #[cfg(debug_assertions)]
+            self.assert_vote_is_durable();
             match self.outbox.held.pop_front() {
                 None => {
                     self.storage_retry_at =

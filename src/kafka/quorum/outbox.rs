@@ -73,6 +73,7 @@ impl Outbox {
 
     /// Handles the end of a write of the epoch and the vote.
     pub(super) fn state_written(&mut self, stored: bool) {
+        debug_assert!(self.writes > 0, "a write is under way");
         self.writes -= 1;
         self.unstored = !stored;
     }

@@ -337,6 +337,7 @@ impl Role {
             return Err(NotLeader);
         };
 
+        debug_assert!(node.is_leader(), "the role and the known leader agree");
         let before = node.log.log_end_offset();
         if node
             .log

@@ -244,6 +244,8 @@ impl LeaderState {
 
     /// Answers all requests that wait for this leader, because it leads no longer.
     pub(super) fn end(self, node: &Node, turn: &mut Turn<'_>) {
+        #[cfg(debug_assertions)]
+        node.assert_vote_is_durable();
         for token in self.parked.into_keys() {
             turn.fx
                 .reply(token, refusal(node, ErrorCode::NotLeaderOrFollower));

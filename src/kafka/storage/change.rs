@@ -43,7 +43,13 @@ impl Change {
     pub(crate) fn each_of(op: IoOp, on_change: &mut dyn FnMut(Change)) {
         let Some(log) = op.log() else { return };
         let (chunks_gone, rows_gone, chunks, rows) = match op {
-            IoOp::Append { chunks, rows, .. } => (NONE, NONE, chunks, rows),
+            IoOp::Append { chunks, rows, .. } => {
+                debug_assert!(
+                    chunks.is_sorted_by_key(|chunk| chunk.base),
+                    "appended chunks ascend"
+                );
+                (NONE, NONE, chunks, rows)
+            }
             IoOp::Truncate { to, keep, rows, .. } => {
                 let from = keep.as_ref().map_or(to, |kept| kept.base.min(to));
                 (from..ALL.end, to..ALL.end, Vec::from_iter(keep), rows)

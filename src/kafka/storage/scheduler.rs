@@ -67,6 +67,7 @@ impl Scheduler {
 
     /// Reports that the run from `take_writes` has completed.
     pub fn writes_ended(&mut self) {
+        debug_assert!(self.logs_being_written.is_some(), "writes are under way");
         self.logs_being_written = None;
     }
 
@@ -87,6 +88,10 @@ impl Scheduler {
 
     /// Reports that the run from `take_reads` that began with `first` has completed.
     pub fn reads_ended(&mut self, first: IoId) {
+        debug_assert!(
+            self.logs_being_read.contains_key(&first),
+            "these reads are under way"
+        );
         self.logs_being_read.remove(&first);
     }
 

@@ -71,6 +71,12 @@ impl<V: Keyed> IdMap<V> {
     }
 
     pub(crate) fn first(&self) -> Option<&V> {
+        debug_assert!(
+            self.chunks
+                .front()
+                .is_none_or(|chunk| chunk.packed.is_empty()),
+            "the first chunk is never packed"
+        );
         self.chunks.front()?.values.front()
     }
 

@@ -358,6 +358,10 @@ impl Queue {
 
     /// Adds a new or a loaded entry.
     pub(crate) fn add(&mut self, entry: Entry) {
+        debug_assert!(
+            self.held.get(entry.message.0).is_none(),
+            "a held entry is not ready"
+        );
         if entry.death.is_some() {
             return self
                 .leaving
@@ -409,6 +413,10 @@ impl Queue {
 
     /// Moves a ready entry to the held ones.
     pub(crate) fn hold(&mut self, entry: Entry) {
+        debug_assert!(
+            self.held.get(entry.message.0).is_none(),
+            "an entry has one holder"
+        );
         self.ready.remove(entry.level, entry.message);
         self.held_bytes += u64::from(entry.body_bytes);
         self.held.insert(entry);

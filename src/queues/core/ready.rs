@@ -65,6 +65,11 @@ impl Ready {
 
     /// Adds an entry at the position of its id.
     pub(crate) fn insert(&mut self, entry: Entry) {
+        debug_assert!(
+            self.levels()
+                .all(|level| level.get(entry.message.0).is_none()),
+            "a message is ready once"
+        );
         self.len += 1;
         self.bytes += u64::from(entry.body_bytes);
         self.levels.entry(entry.level).or_default().insert(entry);
@@ -73,6 +78,10 @@ impl Ready {
     /// Moves an entry to the back of the lowest level. `newest` is above the ids of all entries,
     /// and below those to come.
     pub(crate) fn move_to_back(&mut self, entry: &Entry, newest: MessageId) {
+        debug_assert!(
+            self.places.back().is_none_or(|last| last.behind <= newest),
+            "places at the back ascend"
+        );
         if let Some(entry) = self
             .levels
             .get_mut(&entry.level)

@@ -117,6 +117,11 @@ impl ClassicGroup {
     /// Ends the join phase. The next generation has the members that have joined, and all static
     /// members.
     fn complete_join(&mut self, turn: &mut ShardTurn<'_>) {
+        debug_assert_eq!(
+            self.state(),
+            State::PreparingRebalance,
+            "a join phase is under way"
+        );
         turn.cancel_timer(&self.join_timer());
         self.initial_delay = None;
 
@@ -176,6 +181,10 @@ impl ClassicGroup {
 
     /// Answers each member's JoinGroup. The leader gets the list of members.
     fn answer_joins(&mut self, turn: &mut ShardTurn<'_>) {
+        debug_assert!(
+            self.leader.is_some(),
+            "a generation with members has a leader"
+        );
         for id in self.member_ids() {
             let response = self.joined_response(&id, self.is_leader(&id));
             if let Some(member) = self.member_mut(&id) {

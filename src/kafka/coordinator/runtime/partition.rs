@@ -110,6 +110,10 @@ impl<S: Shard> Write<S> {
     }
 
     fn replay(&mut self, shard: &mut S) {
+        debug_assert!(
+            self.undo.is_empty(),
+            "a write is undone before it is replayed again"
+        );
         self.undo = match &self.content {
             Content::Records(None, records) => {
                 records.iter().map(|record| shard.replay(record)).collect()
@@ -244,6 +248,10 @@ impl<S: Shard> Partition<S> {
             let has_written = !writes.is_empty();
 
             for (txn, records) in writes {
+                debug_assert!(
+                    self.is_active(),
+                    "a shard writes only once it is loaded and committed"
+                );
                 *last_write += 1;
                 let number = *last_write;
                 turn.timers.set(
@@ -312,6 +320,7 @@ impl<S: Shard> Partition<S> {
                 else {
                     return;
                 };
+                debug_assert!(write.end.is_none(), "a write is appended once");
                 write.end = Some(end);
 
                 // The runtime learns of every append to the partition. So an earlier write whose

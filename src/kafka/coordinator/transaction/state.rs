@@ -210,6 +210,11 @@ impl Transaction {
     /// The state that aborts an open transaction whose producer is gone or too slow. Its producer
     /// is fenced.
     pub(super) fn fenced(&self, now: i64, new_id: impl FnOnce() -> ProducerId) -> Transaction {
+        debug_assert_eq!(
+            self.status,
+            Status::Ongoing,
+            "only an open transaction is fenced"
+        );
         let status = if mutated(Mutation::FencingCommits) {
             Status::PrepareCommit
         } else {
@@ -336,6 +341,7 @@ impl Transaction {
         now: i64,
         new_id: impl FnOnce() -> ProducerId,
     ) -> Transaction {
+        debug_assert!(!self.status.is_prepared(), "a decision is final");
         let mut next = Transaction {
             status,
             version,
@@ -352,6 +358,10 @@ impl Transaction {
 
     /// The state after all markers are written.
     pub(super) fn completed(&self, now: i64) -> Transaction {
+        debug_assert!(
+            self.status.is_prepared(),
+            "only a decided transaction completes"
+        );
         let status = match self.status {
             Status::PrepareCommit => Status::CompleteCommit,
             _ => Status::CompleteAbort,

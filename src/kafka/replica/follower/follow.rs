@@ -249,6 +249,10 @@ fn position(partition: &Partition) -> Option<Position> {
         && !partition.damage.awaits_repair
         && partition.is_settled()
         && !partition.log.storage_failed();
+    debug_assert!(
+        !ready || partition.log.durable_end_offset() == partition.log.log_end_offset(),
+        "a follower fetches only from a durable end"
+    );
     ready.then(|| Position {
         leader_epoch: partition.leader_epoch,
         offset: partition.log.log_end_offset(),
@@ -348,6 +352,7 @@ impl Partition {
         leader_end: Offset,
         fx: &mut Effects,
     ) -> FetchOutcome {
+        debug_assert!(self.leading().is_none(), "a leader's log never diverges");
         let to = match self.log.end_offset_for_epoch(epoch) {
             Some((ours, our_end)) if ours == epoch => our_end.min(leader_end),
             Some((_, our_end)) => our_end,

@@ -134,6 +134,10 @@ impl Leader {
 
     /// Notes a fetch at an offset within the log. `leader_end`: the leader's log end offset.
     pub(crate) fn fetched(&mut self, now: Instant, fetch: FollowerFetch, leader_end: Offset) {
+        debug_assert!(
+            fetch.offset <= leader_end,
+            "only a fetch within the log counts"
+        );
         let Some(follower) = self.followers.get_mut(&fetch.follower) else {
             return;
         };

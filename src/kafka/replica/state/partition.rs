@@ -158,6 +158,10 @@ impl Partition {
         node_id: BrokerId,
         spec: &PartitionSpec,
     ) -> RoleTransition {
+        debug_assert!(
+            spec.leader_epoch >= self.leader_epoch && spec.partition_epoch >= self.partition_epoch,
+            "a replica's epochs never go back"
+        );
         let fresh = self.replicas.is_empty();
         let new_epoch = fresh || spec.leader_epoch > self.leader_epoch;
         let changed = new_epoch || spec.leader != self.leader;
@@ -496,6 +500,10 @@ impl Partition {
         let Some(leader) = self.leading() else {
             return self.log.end_offset_for_epoch(epoch);
         };
+        debug_assert!(
+            leader.epoch_start <= self.log.log_end_offset(),
+            "the leader's epoch begins within its log"
+        );
         if epoch == self.leader_epoch {
             return Some((epoch, self.log.log_end_offset()));
         }

@@ -126,6 +126,14 @@ impl PendingIo {
 
     /// Removes an operation that has ended, and returns its purpose.
     pub(crate) fn ended(&mut self, io: IoId) -> Option<IoPurpose> {
+        #[cfg(debug_assertions)]
+        if let Some(IoPurpose::Log { log: ended, .. }) = self.under_way.get(&io) {
+            let mut earlier = self.under_way.iter().take_while(|(id, _)| **id < io);
+            debug_assert!(
+                !earlier.any(|(_, op)| matches!(op, IoPurpose::Log { log, .. } if log == ended)),
+                "a log's operations complete in order"
+            );
+        }
         self.under_way.remove(&io)
     }
 }
@@ -312,6 +320,10 @@ impl Replicas {
         let eligible = |id, epoch| directory.is_eligible(id, epoch);
         let before = partition.high_watermark;
         let moved = partition.advance_high_watermark(turn.now, lag_max, eligible);
+        debug_assert!(
+            partition.high_watermark <= partition.log.durable_end_offset(),
+            "a replica counts only its durable records"
+        );
         turn.fx.events.extend(partition.progress_event());
         turn.fx.events.extend(partition.segments_event());
         moved.then_some((partition, before))

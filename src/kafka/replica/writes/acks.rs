@@ -163,6 +163,18 @@ impl<Slot> PendingAppend<Slot> {
             Some(partition) => partition.acknowledgement(self.required, self.epoch, acks_all),
             None => Some(Err(ErrorCode::NotLeaderOrFollower)),
         };
+        debug_assert!(
+            !acks_all
+                || outcome != Some(Ok(()))
+                || replicas
+                    .partitions
+                    .get(&self.log)
+                    .and_then(|partition| partition.led())
+                    .is_some_and(
+                        |(epoch, _, committed)| epoch == self.epoch && committed >= self.required
+                    ),
+            "acks=all is answered below the high watermark, in the append's epoch"
+        );
         if let Some(Err(error)) = outcome {
             answer.fail(&self.slot, error);
         }

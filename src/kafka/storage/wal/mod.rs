@@ -449,6 +449,7 @@ impl State {
     /// Divides the operations into the changes that go straight to their logs' rows, and those that
     /// go into an entry.
     fn plan(&self, limits: &Limits, ops: &[&IoOp]) -> (Commit, Vec<Change>) {
+        debug_assert!(self.is_replayed, "a write knows all unflushed data");
         let mut commit = Commit::default();
         let mut entry = Vec::new();
 
@@ -516,6 +517,10 @@ impl State {
 
     /// The current flush, or else a new one. After a step that fails, the next one begins anew.
     fn take_flush(&mut self) -> Flush {
+        debug_assert!(
+            self.is_replayed,
+            "a flush knows all entries that it deletes"
+        );
         let entries = self.sizes.len();
         let until = self.next;
         self.flush.take().unwrap_or_else(|| Flush {

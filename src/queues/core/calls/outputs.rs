@@ -158,6 +158,7 @@ impl Queues {
                 .get_mut(&session)
                 .filter(|it| it.serial == serial)
             {
+                debug_assert!(state.unconfirmed > 0, "a publish is confirmed once");
                 state.unconfirmed -= 1;
                 state.meter.counts[Stat::Confirmed] +=
                     u64::from(accepted && !state.mode.is_transactional);

@@ -98,6 +98,10 @@ impl Queues {
         if let Some(id) = held.consumer.filter(|_| held.needs_ack)
             && let Some(consumer) = self.consumers.get_mut(&id)
         {
+            debug_assert!(
+                consumer.unacked > 0,
+                "a consumer counts each delivery that it holds"
+            );
             consumer.unacked -= 1;
             if !consumer.has_turn && was_full {
                 // The session's own limit was reached, so the consumer competes with the session's

@@ -97,6 +97,7 @@ impl Journal {
 
     /// Skips the ids up to `last`, which were used before this server started.
     pub(crate) fn skip_ids(&mut self, last: u64) {
+        debug_assert_eq!(self.uncommitted_bytes, 0, "no write waits for its commit");
         self.counter = self.counter.max(last);
         self.committed = Mark(self.counter);
         self.removals.commit(self.committed);
@@ -135,6 +136,7 @@ impl Journal {
 
     /// Ends a group. One that is larger than a batch is cut, in the order of its writes.
     pub(crate) fn end(&mut self) {
+        debug_assert!(self.is_in_group(), "a group was begun");
         self.depth -= 1;
         if self.depth > 0 || self.group.is_empty() {
             return;
@@ -173,6 +175,7 @@ impl Journal {
     }
 
     pub(crate) fn take_batch(&mut self) -> Option<Vec<Record>> {
+        debug_assert!(!self.is_in_group(), "every call ends its groups");
         if self.sealed.is_empty() {
             self.seal();
         }

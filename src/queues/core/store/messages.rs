@@ -31,6 +31,8 @@ impl Store {
         users: u32,
         is_stored: bool,
     ) {
+        debug_assert!(users > 0, "a content has an entry");
+        debug_assert!(self.contents.get(id.0).is_none(), "a message's id is new");
         self.note_first_message(id, message.properties.headers.as_ref());
         let (message, value) = self.detach(message);
         let offset = if is_stored { UNCOMMITTED } else { TRANSIENT };
@@ -199,6 +201,7 @@ impl Store {
             return;
         };
 
+        debug_assert!(content.users > 0, "each use of a content ends once");
         content.users -= 1;
         self.users -= 1;
         if content.users > 0 {
@@ -244,6 +247,7 @@ impl Store {
 
     fn free(&mut self, id: MessageId) {
         if let Some(content) = self.contents.remove(id.0) {
+            debug_assert_eq!(content.users, 0, "only an unused content is freed");
             self.extent.unpin(content.offset);
         }
     }

@@ -204,6 +204,11 @@ impl Writer {
 
     /// Closes the open batch, and gives it its sequence numbers.
     fn seal(&mut self, now: Instant) {
+        debug_assert!(!self.open.builder.is_empty(), "a batch has records");
+        debug_assert!(
+            self.batches.len() < IN_FLIGHT_MAX,
+            "a broker recognizes each batch in flight as a duplicate"
+        );
         let OpenBatch { mut builder, parts } = std::mem::replace(&mut self.open, OpenBatch::new());
         self.open_until = None;
 
