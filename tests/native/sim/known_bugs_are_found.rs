@@ -32,6 +32,33 @@ const LATE: &[(Mutation, u64)] = &[
     (Mutation::TimeoutAbortsNothing, 221),
 ];
 
+/// The invariants that must each find a bug, which proves that they can fail. An assertion in the
+/// engine must not take the last bug away from one of them.
+const PROVEN: &[&str] = &[
+    "accepted_is_final",
+    "acked_records_kept",
+    "assertions",
+    "commits_durable",
+    "consumers_see_committed",
+    "elections_needed",
+    "exactly_once",
+    "group_offsets_monotonic",
+    "high_watermark_monotonic",
+    "images_agree",
+    "isr_members",
+    "leader_completeness",
+    "log_matching",
+    "no_duplicates",
+    "no_stale_leaders",
+    "one_holder",
+    "one_leader",
+    "progress",
+    "reassignments_complete",
+    "replicas_agree",
+    "revoked_first",
+    "transactions_whole",
+];
+
 /// The first seed that finds the bug, and the invariant that failed.
 fn found_by(bug: Mutation) -> Option<(u64, String)> {
     switch_on(Some(bug));
@@ -118,4 +145,12 @@ fn each_known_bug_is_found_within_the_fixed_seeds() {
         missed.is_empty(),
         "not found by the fixed seeds: {missed:?}"
     );
+
+    for invariant in PROVEN {
+        let mut violations = results.iter().flat_map(|(_, found)| found);
+        assert!(
+            violations.any(|(_, violation)| violation.starts_with(invariant)),
+            "{invariant} finds no bug"
+        );
+    }
 }
