@@ -157,6 +157,8 @@ export interface Link {
   admitPage?: (page: string, port: MessagePort, gone: Promise<void>) => void
   /** Where the brokers run: stores the settings from before this start again. */
   undoSettings?: () => Promise<void> | undefined
+  /** After this, `undoSettings` does nothing. */
+  keepSettings?: () => void
   /** True in a page that has joined a cluster in Node. */
   neverHosts?: boolean
   /** Passes a worker's URL through the package's policy for Trusted Types. */

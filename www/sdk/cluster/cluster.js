@@ -164,8 +164,9 @@ export class Cluster {
     // Settings are stored once the brokers have started.
     if (this.#catalog.settings) this.#earlierBrokers = this.#catalog.brokers
     if (this.#onCatalog) void watchCatalog(this.name, this.clusterId, this.#onCatalog, this.#closing.signal)
-    const { stored, fromFiles } = rereadFiles(this.#catalog, config, this.#options.namesInFiles)
-    const { settings, store } = settle(stored, { ...this.#options, config })
+    const { stored, fromFiles, hasKeptAll } = rereadFiles(this.#catalog, config, this.#options.namesInFiles)
+    const { settings: settled, store } = settle(stored, { ...this.#options, config })
+    const settings = hasKeptAll ? withNoExpiry(settled) : settled
     this.#settings = runningSettingsOf(settings, this.#options)
     this.#workers.ignoredConfigs.checkStatic(settings.config)
     this.#options.folder?.raiseVersion()

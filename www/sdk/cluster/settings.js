@@ -81,7 +81,8 @@ export const runningSettingsOf = ({ profile, config }, { hasTestProfile, skipsAu
  * @param {{ settings: Settings | null, fromFiles?: Record<string, string> }} catalog
  * @param {RequestedSettings['config']} config
  * @param {string[] | undefined} namesInFiles those of `config` that come from files
- * @returns {{ stored: Settings | null, fromFiles?: Record<string, string> }} stored: the settings that still count
+ * @returns {{ stored: Settings | null, fromFiles?: Record<string, string>, hasKeptAll?: boolean }} stored: the settings
+ *   that still count. hasKeptAll: files come to a folder that may have run without any, and needs `withNoExpiry`
  */
 export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
   const storedEntries = Object.entries(settings?.config ?? {})
@@ -94,14 +95,15 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
   const fromCurrentFiles = namesInFiles.flatMap((name) =>
     typeof config[name] === 'string' ? [[name, config[name]]] : [],
   )
-  const rest = settings && {
-    ...settings,
-    config: Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry) && config[entry[0]] !== null)),
+  return {
+    stored: settings && {
+      ...settings,
+      config: Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry))),
+    },
+    fromFiles: Object.fromEntries(fromCurrentFiles),
+    // Such a folder has each setting of `NO_EXPIRY`, though a file may have replaced the value.
+    hasKeptAll: settings !== null && (!fromFiles || missingExpiries(settings.config).length === 0),
   }
-  // A folder that has run without files has kept everything, which Kafka's defaults would delete at once. It has each
-  // setting of `NO_EXPIRY`, though a file may have replaced the value.
-  const mayHaveKeptAll = !fromFiles || missingExpiries(settings?.config ?? {}).length === 0
-  return { stored: rest && mayHaveKeptAll ? withNoExpiry(rest) : rest, fromFiles: Object.fromEntries(fromCurrentFiles) }
 }
 
 /**

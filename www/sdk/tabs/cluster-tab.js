@@ -81,18 +81,16 @@ async function open(options, signal) {
     await asking(() => ownership.open(waitForTransitions(key)), signal)
     const cluster = new ClusterTab(options.name, feed, ownership, key, options)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
-    let hasLoaded
     try {
       const { acls, topics, prepare } = options
       // Each step changes all or nothing, so only those after the first need a check.
       if (prepare) await ensureStartAcls(cluster, acls, signal, true)
       if (prepare || acls.length > 0) await ensureStartTopics(cluster, topics, signal, true)
-      hasLoaded = await prepare?.(cluster)
+      await prepare?.(cluster)
       await ensureStartAcls(cluster, acls, signal)
       await ensureStartTopics(cluster, topics, signal)
     } catch (error) {
-      // Loaded data must not lose its authorizer.
-      if (!hasLoaded) await ownership.cluster?.undoSettings()
+      await ownership.cluster?.undoSettings()
       throw error
     }
     cluster.closed.throwIfAborted()
@@ -185,6 +183,7 @@ export class ClusterTab {
       link.faults = () => (this.role === 'owner' ? ownership.command('faults') : null)
       link.admitPage = (page, port, gone) => ownership.admit(page, port, gone)
       link.undoSettings = () => ownership.cluster?.undoSettings()
+      link.keepSettings = () => void (ownership.cluster && (ownership.cluster.undoSettings = async () => {}))
     }
     /** @type {import('../embed/types.js').ClusterLink['observe']} */
     const observe = (listener, replay) => {

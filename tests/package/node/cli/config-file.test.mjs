@@ -26,20 +26,12 @@ test('a line that is removed from a config file stops applying, and kept configs
   }
   // As in a folder of an earlier release, nothing says that this config came from a file.
   await (await createCluster({ dataDir, config: { 'broker.rack': 'north' } })).close()
-  // The folder has run without a file, so its offsets go on being kept.
-  const offsets = 'offsets.retention.minutes=2147483647'
-  const earlier = `${offsets}, broker.rack=north`
 
   const both = file('KAFKA_LOG_RETENTION_MS=1000\nKAFKA_NUM_PARTITIONS=2\n')
-  assert.deepEqual(await start(...both, '--config', 'num.partitions=3'), ['1000', '3', 'north', earlier])
+  assert.deepEqual(await start(...both, '--config', 'num.partitions=3'), ['1000', '3', 'north', 'broker.rack=north'])
   assert.deepEqual(await start(), ['1000', '3', 'north', 'broker.rack=north, log.retention.ms=1000, num.partitions=3'])
   const none = file('# log.retention.ms=1000\n')
-  assert.deepEqual(await start(...none, '--unset-config', 'broker.rack'), [
-    null,
-    '3',
-    null,
-    `${offsets}, num.partitions=3`,
-  ])
+  assert.deepEqual(await start(...none, '--unset-config', 'broker.rack'), [null, '3', null, 'num.partitions=3'])
 })
 
 test('a wrong name for --unset-config and a missing variable are reported', async (t) => {

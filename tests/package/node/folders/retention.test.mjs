@@ -56,8 +56,8 @@ async function checked(cluster) {
  * @param {string} dataDir
  * @param {string} file
  */
-async function retentionWith(t, dataDir, file) {
-  const flags = ['--config-file', file, '--data-dir', dataDir, '--port', '0', '--topic', 'orders']
+async function retentionWith(t, dataDir, file, ...more) {
+  const flags = ['--config-file', file, '--data-dir', dataDir, '--port', '0', '--topic', 'orders', ...more]
   const { child, printed, closed } = tabmq(t, ...flags)
   await until('the command is ready', () => /^ready$/m.test(printed.out))
   const kafka = await connectKafka({ brokers: [String(/^broker 1 is at (\S+)$/m.exec(printed.out)?.[1])] })
@@ -143,6 +143,8 @@ test(
     assert.equal(await start('server.properties'), '-1')
     assert.equal(await start('brief.properties'), '120000')
     assert.equal(await start('server.properties'), '-1')
+    const unset = ['--unset-config', 'log.retention.hours']
+    assert.equal(await retentionWith(t, dataDir, join(project, 'server.properties'), ...unset), '-1')
   },
 )
 

@@ -298,7 +298,6 @@ async function runCluster() {
 
   /**
    * Checks what a running cluster must answer, and then makes the first change. Nothing after it should fail.
-   * Resolves with true if it has loaded a snapshot.
    * @param {import('../../index.js').Cluster} cluster
    */
   async function checkAndLoad(cluster) {
@@ -311,7 +310,6 @@ async function runCluster() {
     loaded = snapshot && (await loadOnce(cluster, snapshot, { path: String(load), folder: dataDir, topics }))
     // A failure empties a new folder, so its check can follow the load, and needs no copy of the snapshot in memory.
     if (isNewFolder) await checkFiles()
-    return Boolean(loaded)
   }
 
   const options = {
@@ -335,10 +333,9 @@ async function runCluster() {
     hasChecks: plan !== undefined || topics.length > 0 || definitions.length > 0,
     loads: Boolean(snapshot),
   })
-  // Loaded data must not lose its authorizer.
-  if (!loaded) undoSettings = Object(cluster)[QUEUE_LINK].undoSettings
+  undoSettings = Object(cluster)[QUEUE_LINK].undoSettings
   if (dataDir && plan) await ensureStartTopics(cluster, plan.alteredTopics)
-  warnOfKeptSettings(cluster, configs, profile, Boolean(plan?.brokers.length))
+  warnOfKeptSettings(cluster, configs, profile)
   warnOfFewBrokers(cluster)
 
   // A snapshot brings its own configs.

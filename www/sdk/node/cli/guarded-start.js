@@ -29,7 +29,7 @@ const NO_CLEANING = {
  * @param {Options} options
  * @param {object} start
  * @param {(cluster: Cluster) => void} start.link runs at each opening
- * @param {(cluster: Cluster) => Promise<boolean>} start.check runs once, before topics and ACLs are ensured
+ * @param {(cluster: Cluster) => Promise<void>} start.check runs once, before the option's topics and ACLs are ensured
  * @param {boolean} start.hasChecks false if, apart from the snapshot, it has nothing that the stored data can refuse
  * @param {boolean} start.loads true if `check` may load a snapshot
  */

@@ -4,7 +4,7 @@
 // written after the restore. So a crash between the two leads to a refusal, and never to a start without the data.
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import { JOURNAL_TOPIC } from '../../base/index.js'
+import { JOURNAL_TOPIC, QUEUE_LINK } from '../../base/index.js'
 import { readText } from '../config/text-files.js'
 import { LOADED_FILE } from '../folder/data-folder.js'
 import { storedIn } from '../folder/read-folder.js'
@@ -72,6 +72,8 @@ export async function loadOnce(cluster, snapshot, { path, folder, topics: startT
     if (!folder || error.why !== 'topicsExist') throw error
     return refuseExisting(error.names)
   })
+  // If the start still fails, the loaded data must not lose its authorizer.
+  Object(cluster)[QUEUE_LINK].keepSettings()
   if (folder) save(folder, [...earlier.filter((one) => one !== same), { digest, topics: [...topics] }])
   return { summary, topics }
 }

@@ -63,12 +63,11 @@ export function listenersOf({ listener, port, advertise }) {
  * @param {import('../../index.js').Cluster} cluster
  * @param {object} configs the configs of this start
  * @param {string | undefined} profile
- * @param {boolean} hasKafkaFile
  */
-export function warnOfKeptSettings({ settings }, configs, profile, hasKafkaFile) {
+export function warnOfKeptSettings({ settings }, configs, profile) {
   const given = Object.keys(configs).map(configNamed)
   /** @type {Record<string, string>} */
-  const defaults = hasKafkaFile ? {} : NO_EXPIRY
+  const defaults = NO_EXPIRY
   const kept = Object.entries(settings?.config ?? {}).filter(
     ([name, value]) => !given.includes(name) && value !== defaults[name],
   )
