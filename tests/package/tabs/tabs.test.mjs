@@ -157,6 +157,29 @@ for (const how of ['closed', 'crashed']) {
   )
 }
 
+test('no tab takes a peer for an older one if the lock of its version is gone first', { tags: ['ci'] }, async (t) => {
+  const {
+    tabs: [first, ...others],
+  } = await openTabs(t, 3)
+  // A browser releases the locks of a page one by one.
+  for (const page of others)
+    await page.evaluate(() => {
+      const query = navigator.locks.query.bind(navigator.locks)
+      navigator.locks.query = async () => ({
+        held: (await query()).held.filter(({ name }) => !name.includes('/version/')),
+      })
+    })
+  await first.close()
+  const roles = async () => (await Promise.all(others.map(role))).sort().join()
+  const hasChanged = async () => (await Promise.all(others.map(ownersSeen))).every((seen) => seen.length > 0)
+  await until('one has joined the other', async () => (await hasChanged()) && (await roles()) === 'joined,owner')
+  for (const page of others)
+    assert.deepEqual(
+      (await ownersSeen(page)).map(({ reason }) => reason),
+      ['gone'],
+    )
+})
+
 test(
   'a tab takes over from an owner at work, which joins; nothing acked is lost or doubled',
   { timeout: 240_000 },

@@ -110,7 +110,10 @@ export class OwnerLock {
       if (isNeedless() || (from && !owners.includes(from))) return null
       beforeAsking()
       if (!from && owners.length > 0) await this.#requestHandOver(owners)
-      if (isNeedless()) return null
+      // The owner may have ended meanwhile, and a tab of this version may have followed it.
+      const hasSuccessor =
+        onlyFromOlder && (await this.#presence.owners())?.length && (await this.#presence.olderOwners()).length === 0
+      if (isNeedless() || hasSuccessor) return null
       this.leaveQueue()
       beforeStealing()
       return await this.#presence.claim({ steal: true })

@@ -66,6 +66,11 @@ export class Presence {
   #channel
   /** @type {Hold[]} */ #own = []
   #hasLeft = false
+  /**
+   * The tabs that were seen with this version. One that ends may lose its version's lock before its others.
+   * @type {Set<string>}
+   */
+  #peers = new Set()
 
   /**
    * @param {string} cluster @param {(message: any) => void} heard called with the messages of other tabs, except those
@@ -77,6 +82,7 @@ export class Presence {
     this.#busy = busyLockOf(cluster)
     this.#channel = new BroadcastChannel(this.#name)
     this.#channel.onmessage = ({ data }) => {
+      if (data.version === PACKAGE_VERSION) this.#peers.add(data.tab)
       if (data.to === undefined || [data.to].flat().includes(this.id)) heard(data)
     }
   }
@@ -150,7 +156,10 @@ export class Presence {
   /** Those of `owners` that have an older version than this tab. */
   async olderOwners() {
     const held = await heldLocks()
-    return (this.#ownersIn(held) ?? []).filter((id) => isNewer(PACKAGE_VERSION, this.#versionsIn(held).get(id)))
+    const versions = this.#versionsIn(held)
+    return (this.#ownersIn(held) ?? []).filter(
+      (id) => !this.#peers.has(id) && isNewer(PACKAGE_VERSION, versions.get(id)),
+    )
   }
 
   /** The version of a tab that is newer than this one, even a frozen one; undefined if there is none. */
@@ -175,6 +184,7 @@ export class Presence {
   #versionsIn(held) {
     const prefix = this.#versions
     const paths = held.flatMap(({ name }) => (name.startsWith(prefix) ? [name.slice(prefix.length).split('/')] : []))
+    for (const [id, version] of paths) if (version === PACKAGE_VERSION) this.#peers.add(id)
     return new Map(paths.map(([id, version]) => [id, version]))
   }
 
