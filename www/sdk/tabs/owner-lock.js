@@ -112,7 +112,9 @@ export class OwnerLock {
       if (!from && owners.length > 0) await this.#requestHandOver(owners)
       // The owner may have ended meanwhile, and a tab of this version may have followed it.
       const hasSuccessor =
-        onlyFromOlder && (await this.#presence.owners())?.length && (await this.#presence.olderOwners()).length === 0
+        onlyFromOlder &&
+        (await this.#presence.olderOwners()).length === 0 &&
+        (await this.#presence.owners())?.some((id) => id !== this.#presence.id)
       if (isNeedless() || hasSuccessor) return null
       this.leaveQueue()
       beforeStealing()

@@ -290,6 +290,7 @@ async function runCluster() {
   function linkQueues(cluster) {
     /** @type {import('../../amqp/messages.js').Link} */
     const link = Object(cluster)[QUEUE_LINK]
+    if (loaded) link.keepSettings?.()
     link.isSeparate = isSeparate
     link.hasOpenJms = access.hasOpenJms
     link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())

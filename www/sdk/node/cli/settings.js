@@ -66,10 +66,8 @@ export function listenersOf({ listener, port, advertise }) {
  */
 export function warnOfKeptSettings({ settings }, configs, profile) {
   const given = Object.keys(configs).map(configNamed)
-  /** @type {Record<string, string>} */
-  const defaults = NO_EXPIRY
   const kept = Object.entries(settings?.config ?? {}).filter(
-    ([name, value]) => !given.includes(name) && value !== defaults[name],
+    ([name, value]) => !given.includes(name) && value !== Reflect.get(NO_EXPIRY, name),
   )
   if (kept.length > 0)
     console.warn(
