@@ -111,10 +111,7 @@ export class OwnerLock {
       beforeAsking()
       if (!from && owners.length > 0) await this.#requestHandOver(owners)
       // The owner may have ended meanwhile, and a tab of this version may have followed it.
-      const hasSuccessor =
-        onlyFromOlder &&
-        (await this.#presence.olderOwners()).length === 0 &&
-        (await this.#presence.owners())?.some((id) => id !== this.#presence.id)
+      const hasSuccessor = onlyFromOlder && (await this.#presence.isOwnedByPeer())
       if (isNeedless() || hasSuccessor) return null
       this.leaveQueue()
       beforeStealing()

@@ -155,7 +155,17 @@ export class Presence {
 
   /** Those of `owners` that have an older version than this tab. */
   async olderOwners() {
+    return this.#olderOwnersIn(await heldLocks())
+  }
+
+  /** True if another tab has the owner's lock, and is not older than this one. */
+  async isOwnedByPeer() {
     const held = await heldLocks()
+    return (this.#ownersIn(held) ?? []).some((id) => id !== this.id) && this.#olderOwnersIn(held).length === 0
+  }
+
+  /** @param {{ name: string, clientId: string }[]} held */
+  #olderOwnersIn(held) {
     const versions = this.#versionsIn(held)
     return (this.#ownersIn(held) ?? []).filter(
       (id) => !this.#peers.has(id) && isNewer(PACKAGE_VERSION, versions.get(id)),
