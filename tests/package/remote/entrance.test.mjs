@@ -66,7 +66,7 @@ for (const [name, start] of Object.entries(COMMANDS))
     for (const protocols of [[], ['tabmq.1']]) {
       const used = url()
       const { socket, hello, closed } = await page(t, used, { host: `localhost:${port}`, protocols })
-      assert.deepEqual([hello.version, socket.protocol], [PACKAGE_VERSION, protocols[0] ?? ''])
+      assert.deepEqual([hello.version, socket.protocol], [name === 'pipe' ? 1 : PACKAGE_VERSION, protocols[0] ?? ''])
       socket.send(Buffer.alloc(256 * 1024))
       socket.ping()
       await once(socket, 'pong')
@@ -102,7 +102,8 @@ test('a page refuses a command of another version, and tells it why', async (t) 
   ]
 
   for (version of [undefined, 1, '99.0.0'])
-    for (const dial of dials) {
+    // Version 1 is the pipe's own.
+    for (const dial of version === 1 ? dials.slice(1) : dials) {
       const release = typeof version === 'string' ? version : '≤0.9.0'
       const message = RegExp(`tabmq ${PACKAGE_VERSION}, and the command ${release}: reload`)
       await assert.rejects(dial(), { name: 'KafkaJSConnectionError', retriable: false, message })

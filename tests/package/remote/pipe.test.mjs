@@ -7,7 +7,6 @@ import { test } from 'node:test'
 import { createServer as createTlsServer } from 'node:tls'
 import WebSocket from 'ws'
 import { connectKafka, logLevel } from '../../../dist/sdk/node.js'
-import { PACKAGE_VERSION } from '../../../www/sdk/base/versions.js'
 import { defer, fetchRequest, gateway, open, socketTo, tabmq, until } from '../../support/node.mjs'
 
 /** Kinds of messages: see tunnel.js. */
@@ -139,7 +138,7 @@ test('pages reach the brokers of the cluster, also a new one, and nothing else',
     createServer(() => assert.fail('a page has reached another server')),
   )
   const page = await handmade(t, url())
-  assert.deepEqual(page.texts.shift(), { type: 'hello', version: PACKAGE_VERSION, brokers: [first, ...others] })
+  assert.deepEqual(page.texts.shift(), { type: 'hello', version: 1, brokers: [first, ...others] })
   page.connect(1, forbidden.address)
   await until('it is refused', () => page.texts.length === 1)
   assert.deepEqual(page.texts.shift(), { type: 'told', id: 1, reason: 'it is no broker of the cluster' })

@@ -9,8 +9,8 @@
 //
 // Text messages are JSON, and carry everything else that the two ends tell each other.
 //
-// The command's first text, the hello, has the package's version. A page of another version closes the WebSocket, with
-// a reason that both ends show.
+// The command's first text, the hello, has the package's version, or for `pipe` that of its protocol. A page that has
+// another closes the WebSocket, with a reason that both ends show.
 import { KafkaJSConnectionError, PACKAGE_VERSION, TabmqOptionError, checkPorts, coded, codedOf } from '../base/index.js'
 import { webSocket } from '../platform/index.js'
 
@@ -31,6 +31,8 @@ export const REFUSED = 1008
 export const REFUSED_BY_PAGE = 4008
 /** The code for a message of more than MESSAGE_BYTES_MAX. */
 const TOO_LARGE = 1009
+/** A pipe only passes Kafka's bytes on, so an app need not have the command's release. */
+export const PIPE_VERSION = 1
 export const COMMAND_ENDED = coded('commandEnded', 'npx tabmq has ended')
 
 /** @param {unknown} version of the command. Up to 0.9.0, a hello may have a number or none. */
@@ -241,7 +243,8 @@ export async function dial(command, url, onMessage, onEnded) {
     const timer = setTimeout(() => socket.close(), ANSWER_WAIT_MS)
     /** @param {{ version?: unknown }} message */
     const onHello = (message) => {
-      if (message.version !== PACKAGE_VERSION) return tunnel.close(versionsDiffer(message.version))
+      const version = command === 'pipe' ? PIPE_VERSION : PACKAGE_VERSION
+      if (message.version !== version) return tunnel.close(versionsDiffer(message.version))
       clearTimeout(timer)
       isOpen = true
       resolve({

@@ -2,9 +2,9 @@
 // this process opens a TCP connection, and passes the bytes on.
 import { connectKafka } from '../../index.js'
 import { BrokerWatchHost, SaslLoginHost } from '../../tabmq.js'
-import { PACKAGE_VERSION, PORT_MAX, addressOf, placeAt, printable } from '../../base/index.js'
+import { PORT_MAX, addressOf, placeAt, printable } from '../../base/index.js'
 import { openModule } from '../../platform/index.js'
-import { AHEAD_BYTES, REFUSED_BY_PAGE, Tunnel } from '../../net/index.js'
+import { AHEAD_BYTES, PIPE_VERSION, REFUSED_BY_PAGE, Tunnel } from '../../net/index.js'
 import { credentialsOf, loggingIn } from '../../sasl/index.js'
 import { helpOf, refuse, wrong } from '../../tools/index.js'
 import { portOf, read } from './arguments.js'
@@ -172,7 +172,7 @@ class Pipes {
     // The page also gets the brokers that the cluster has named, because the --to addresses may be down by now.
     tunnel.say({
       type: 'hello',
-      version: PACKAGE_VERSION,
+      version: PIPE_VERSION,
       brokers: [...new Set([...this.#cluster.servers, ...this.#allowed.named])],
     })
   }
