@@ -27,50 +27,46 @@ const isHost = (tab) => tab.page.workers().length > 0
 const disconnected = (tab) =>
   until('the connection is closed', async () => (await tab.status()).isClosed, { timeoutMs: 60_000 })
 
-test(
-  'tabs share one server while the owner uses only Kafka, and take over from each other',
-  { ...LIMIT, tags: ['ci'] },
-  async (t) => {
-    const [owner, host, second, third] = await openTabs(t, 4)
-    for (const tab of [host, second, third]) {
-      await tab.openQueues()
-      await tab.connect()
-    }
-    await second.trace()
-    await third.publish(['a', 'b'])
-    assert.equal(await third.hold(), 'a')
-    await third.page.close()
-    await until("the closed tab's message is ready again", async () => (await host.ready()) === 2)
-    await until('each step is traced', async () => (await second.status()).trace.length === 4)
-    assert.deepEqual((await second.status()).trace, ['routed', 'routed', 'delivered', 'requeued'])
+test('tabs share one server while the owner uses only Kafka, and take over from each other', LIMIT, async (t) => {
+  const [owner, host, second, third] = await openTabs(t, 4)
+  for (const tab of [host, second, third]) {
+    await tab.openQueues()
+    await tab.connect()
+  }
+  await second.trace()
+  await third.publish(['a', 'b'])
+  assert.equal(await third.hold(), 'a')
+  await third.page.close()
+  await until("the closed tab's message is ready again", async () => (await host.ready()) === 2)
+  await until('each step is traced', async () => (await second.status()).trace.length === 4)
+  assert.deepEqual((await second.status()).trace, ['routed', 'routed', 'delivered', 'requeued'])
 
-    await second.onQueues('kill')
-    await disconnected(host)
-    await second.onQueues('start')
-    await owner.saveResetRestore()
-    assert.equal(await second.ready(), 2)
-    assert.deepEqual((await host.status()).states.slice(0, 3), ['killed', 'loading', 'running'])
-    assert.deepEqual([isHost(host), isHost(second)], [true, false])
-    assert.deepEqual(
-      (await owner.files()).filter((name) => /amqp|queues/.test(name)),
-      [],
-    )
+  await second.onQueues('kill')
+  await disconnected(host)
+  await second.onQueues('start')
+  await owner.saveResetRestore()
+  assert.equal(await second.ready(), 2)
+  assert.deepEqual((await host.status()).states.slice(0, 3), ['killed', 'loading', 'running'])
+  assert.deepEqual([isHost(host), isHost(second)], [true, false])
+  assert.deepEqual(
+    (await owner.files()).filter((name) => /amqp|queues/.test(name)),
+    [],
+  )
 
-    await second.connect()
-    await host.page.close()
-    await disconnected(second)
-    await second.connect()
-    await second.publish(['c'])
-    await owner.page.close()
-    await disconnected(second)
-    await second.connect()
-    await second.publish(['d'])
+  await second.connect()
+  await host.page.close()
+  await disconnected(second)
+  await second.connect()
+  await second.publish(['c'])
+  await owner.page.close()
+  await disconnected(second)
+  await second.connect()
+  await second.publish(['d'])
 
-    await second.page.reload()
-    await second.openAll()
-    assert.deepEqual(await second.drain(), ['a', 'b', 'c', 'd'])
-  },
-)
+  await second.page.reload()
+  await second.openAll()
+  assert.deepEqual(await second.drain(), ['a', 'b', 'c', 'd'])
+})
 
 test('a frozen tab loses the server, and uses the new one when it wakes', LIMIT, async (t) => {
   const [owner, host] = await openTabs(t, 2)

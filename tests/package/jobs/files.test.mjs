@@ -91,7 +91,7 @@ async function checkFiles(inPage, reload) {
   assert.deepEqual(await inPage(() => globalThis.cluster.destroy().then(() => indexedDB.databases())), [])
 }
 
-test('files outlast a reload, and go with their jobs', { ...LIMIT, tags: ['ci'] }, async (t) => {
+test('files outlast a reload, and go with their jobs', LIMIT, async (t) => {
   const { page } = await openTab(t)
   await page.reload()
   await checkFiles(
@@ -178,7 +178,7 @@ test('a migration from the running cluster says that the files would stay behind
   assert.match(leftOut, /the files of 1 job .* would stay behind/)
 })
 
-test('a lost or damaged file fails only its own job, and a snapshot', { ...LIMIT, tags: ['ci'] }, async (t) => {
+test('a lost or damaged file fails only its own job, and a snapshot', LIMIT, async (t) => {
   const profile = await temporaryProfile(t)
   const { site, browser, page } = await openTab(t, { profile, engine: 'LevelDB' })
   const sizes = { row: 111_111, file: 222_222, bit: 333_333, piece: 17e6, kept: 444_444 }

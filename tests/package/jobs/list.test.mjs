@@ -317,7 +317,7 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
   })
 })
 
-test('a backlog of 100,000 jobs is listed in order, and cleared', { timeout: 300_000, tags: ['more'] }, async (t) => {
+test('a backlog of 100,000 jobs is listed in order, and cleared', { timeout: 300_000, tags: ['ci'] }, async (t) => {
   const jobs = await openJobs(await open(t, { brokers: 1 }), 'backlog')
   const ids = Array.from({ length: 100_000 }, (_, at) => `job-${at}`)
   await Promise.all(ids.map((id, at) => jobs.add(at, { id, delay: at % 3 === 0 ? 1 : 0 })))

@@ -191,7 +191,7 @@ test('answers of a server', { timeout: 180_000 }, async (t) => {
   })
 })
 
-test('a handler that never ends gives up its place after any abort', { timeout: 60_000, tags: ['more'] }, async (t) => {
+test('a handler that never ends gives up its place after any abort', { timeout: 60_000, tags: ['ci'] }, async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
   const ends = {
     timeout: [{ timeout: 10 }, () => {}],
@@ -237,7 +237,7 @@ test("a handler from before a reset does not finish the next test's job of the s
 
 test(
   "a reset and the cluster's close don't wait for a handler that never ends",
-  { timeout: 60_000, tags: ['more'] },
+  { timeout: 60_000, tags: ['ci'] },
   async (t) => {
     const warn = t.mock.method(console, 'warn', () => {})
     const cluster = await open(t, { brokers: 1 })

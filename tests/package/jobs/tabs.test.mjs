@@ -144,82 +144,74 @@ test(
   },
 )
 
-test(
-  'a full quota rejects add, and jobs that become due meanwhile make room',
-  { timeout: 180_000, tags: ['more'] },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await browser.open(`${site.url}/pages/blank.html`)
-    const devtools = await browser.context.newCDPSession(page)
-    await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 35_000_000 })
-    await openJobsIn(page)
-    const filling = page.evaluate(async () => {
-      const photo = Array.from({ length: 50 }, () => crypto.getRandomValues(new Uint8Array(60_000)))
-      for (;;) await globalThis.jobs.add(photo, { delay: 5000 })
-    })
-    await assert.rejects(filling, /the storage is full/)
-    await until('all are due', async () => (await call(page, 'counts')).delayed === 0)
-    // The first job must not hold up the others, although its failure can't be stored.
-    await page.evaluate(() => {
-      let first
-      globalThis.jobs.work(({ id }) => new Response('', { status: id === (first ??= id) ? 500 : 200 }))
-    })
-    await until('all have ended', () => isIdle(page))
-    await until('there is room', () => call(page, 'add', 'more', { delay: 1e9 }).catch(() => false))
-    await restart(page)
-    assert.deepEqual(await call(page, 'counts'), { ...NONE, delayed: 1, failed: 1 })
-  },
-)
+test('a full quota rejects add, and jobs that become due meanwhile make room', { timeout: 180_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const devtools = await browser.context.newCDPSession(page)
+  await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 35_000_000 })
+  await openJobsIn(page)
+  const filling = page.evaluate(async () => {
+    const photo = Array.from({ length: 50 }, () => crypto.getRandomValues(new Uint8Array(60_000)))
+    for (;;) await globalThis.jobs.add(photo, { delay: 5000 })
+  })
+  await assert.rejects(filling, /the storage is full/)
+  await until('all are due', async () => (await call(page, 'counts')).delayed === 0)
+  // The first job must not hold up the others, although its failure can't be stored.
+  await page.evaluate(() => {
+    let first
+    globalThis.jobs.work(({ id }) => new Response('', { status: id === (first ??= id) ? 500 : 200 }))
+  })
+  await until('all have ended', () => isIdle(page))
+  await until('there is room', () => call(page, 'add', 'more', { delay: 1e9 }).catch(() => false))
+  await restart(page)
+  assert.deepEqual(await call(page, 'counts'), { ...NONE, delayed: 1, failed: 1 })
+})
 
-test(
-  'closing an idle tab restarts no job of another one, and ends no pause',
-  { timeout: 180_000, tags: ['more'] },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const tabs = []
-    for (let count = 0; count < 3; count++) {
-      tabs.push(await browser.open(`${site.url}/pages/blank.html`))
-      await openJobsIn(tabs[count])
-    }
-    const [first, second, busy] = tabs
-    const work = `var runs = []
+test('closing an idle tab restarts no job of another one, and ends no pause', { timeout: 180_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const tabs = []
+  for (let count = 0; count < 3; count++) {
+    tabs.push(await browser.open(`${site.url}/pages/blank.html`))
+    await openJobsIn(tabs[count])
+  }
+  const [first, second, busy] = tabs
+  const work = `var runs = []
     void jobs.work((job) => new Promise((end) => runs.push({ job, end })), { concurrency: 2 })`
-    const runsIn = (page) => page.evaluate('runs.map(({ job }) => `${job.id} ${job.signal.aborted}`)')
-    await busy.evaluate(work)
-    for (const id of ['a', 'b']) await call(busy, 'add', 1, { id })
-    await until('both run', async () => (await runsIn(busy)).length === 2)
-    await second.evaluate(work)
+  const runsIn = (page) => page.evaluate('runs.map(({ job }) => `${job.id} ${job.signal.aborted}`)')
+  await busy.evaluate(work)
+  for (const id of ['a', 'b']) await call(busy, 'add', 1, { id })
+  await until('both run', async () => (await runsIn(busy)).length === 2)
+  await second.evaluate(work)
 
-    await first.close()
-    await call(second, 'add', 1, { id: 'c' })
-    await until('the new job runs', async () => (await runsIn(second)).length > 0)
-    assert.deepEqual([await runsIn(second), await runsIn(busy)], [['c false'], ['a false', 'b false']])
+  await first.close()
+  await call(second, 'add', 1, { id: 'c' })
+  await until('the new job runs', async () => (await runsIn(second)).length > 0)
+  assert.deepEqual([await runsIn(second), await runsIn(busy)], [['c false'], ['a false', 'b false']])
 
-    await call(second, 'pause')
-    await until('all know of the pause', () => busy.evaluate('jobs.getSnapshot().paused'))
-    await second.reload()
-    await openJobsIn(second)
-    await second.evaluate(work)
-    await until('c waits', async () => (await call(busy, 'counts')).waiting === 1)
-    await call(busy, 'cancel', 'b')
-    await until('b is aborted', async () => `${await runsIn(busy)}` === 'a false,b true')
-    await busy.evaluate('runs.forEach(({ end }) => end())')
-    await until('a is done', async () => (await call(busy, 'list')).length === 1)
-    assert.deepEqual(await call(busy, 'counts'), { ...NONE, waiting: 1, paused: { reason: 'manual' } })
-    assert.deepEqual(await runsIn(second), [])
+  await call(second, 'pause')
+  await until('all know of the pause', () => busy.evaluate('jobs.getSnapshot().paused'))
+  await second.reload()
+  await openJobsIn(second)
+  await second.evaluate(work)
+  await until('c waits', async () => (await call(busy, 'counts')).waiting === 1)
+  await call(busy, 'cancel', 'b')
+  await until('b is aborted', async () => `${await runsIn(busy)}` === 'a false,b true')
+  await busy.evaluate('runs.forEach(({ end }) => end())')
+  await until('a is done', async () => (await call(busy, 'list')).length === 1)
+  assert.deepEqual(await call(busy, 'counts'), { ...NONE, waiting: 1, paused: { reason: 'manual' } })
+  assert.deepEqual(await runsIn(second), [])
 
-    // A pause that no server has heard of does not hold up `close`.
-    await busy.evaluate('queues.kill()')
-    await busy.evaluate('void jobs.close().then(() => (globalThis.isClosed = true))')
-    await until('the jobs are closed', () => busy.evaluate('globalThis.isClosed'))
-  },
-)
+  // A pause that no server has heard of does not hold up `close`.
+  await busy.evaluate('queues.kill()')
+  await busy.evaluate('void jobs.close().then(() => (globalThis.isClosed = true))')
+  await until('the jobs are closed', () => busy.evaluate('globalThis.isClosed'))
+})
 
 test(
   'a tab that takes over gets its jobs, although it is slow to start the brokers',
-  { timeout: 180_000, tags: ['more'] },
+  { timeout: 180_000 },
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)

@@ -48,42 +48,38 @@ async function tabOpener(t) {
   }
 }
 
-test(
-  'the exactly-once recipe goes on after a reload, and a live producer keeps its transaction',
-  { ...LIMIT, tags: ['ci'] },
-  async (t) => {
-    const openTab = await tabOpener(t)
-    const page = await openTab()
-    await page.evaluate(async () => {
-      const messages = [...'abcde'].map((value) => ({ value }))
-      await globalThis.cluster.kafka().producer().send({ topic: 'orders', messages })
-    })
-    await call(page, 'invoiceUntil', 'b')
+test('the exactly-once recipe goes on after a reload, and a live producer keeps its transaction', LIMIT, async (t) => {
+  const openTab = await tabOpener(t)
+  const page = await openTab()
+  await page.evaluate(async () => {
+    const messages = [...'abcde'].map((value) => ({ value }))
+    await globalThis.cluster.kafka().producer().send({ topic: 'orders', messages })
+  })
+  await call(page, 'invoiceUntil', 'b')
 
-    /**
-     * @param {string} who
-     * @param {string} order
-     */
-    async function reloadAndGoOn(who, order) {
-      await page.reload()
-      const began = performance.now()
-      await openIn(page)
-      await call(page, 'invoiceUntil', order)
-      t.diagnostic(`${who} went on ${Math.round(performance.now() - began)} ms after its reload`)
-    }
-    await reloadAndGoOn('a lone tab', 'c')
+  /**
+   * @param {string} who
+   * @param {string} order
+   */
+  async function reloadAndGoOn(who, order) {
+    await page.reload()
+    const began = performance.now()
+    await openIn(page)
+    await call(page, 'invoiceUntil', order)
+    t.diagnostic(`${who} went on ${Math.round(performance.now() - began)} ms after its reload`)
+  }
+  await reloadAndGoOn('a lone tab', 'c')
 
-    const other = await openTab()
-    const note = await call(other, 'beginNote', 'alive')
-    await reloadAndGoOn('the owner', 'd')
-    assert.equal(await other.evaluate(() => globalThis.cluster.role), 'owner')
-    await reloadAndGoOn('a joined tab', 'e')
+  const other = await openTab()
+  const note = await call(other, 'beginNote', 'alive')
+  await reloadAndGoOn('the owner', 'd')
+  assert.equal(await other.evaluate(() => globalThis.cluster.role), 'owner')
+  await reloadAndGoOn('a joined tab', 'e')
 
-    await note.evaluate((transaction) => transaction.commit())
-    assert.deepEqual(await committedIn(page, 'notes', 1), ['alive'])
-    assert.deepEqual(await committedIn(page, 'invoices', 4), [...'abcd'])
-  },
-)
+  await note.evaluate((transaction) => transaction.commit())
+  assert.deepEqual(await committedIn(page, 'notes', 1), ['alive'])
+  assert.deepEqual(await committedIn(page, 'invoices', 4), [...'abcd'])
+})
 
 test('a page in the back/forward cache keeps its transaction, until it is back and ends', LIMIT, async (t) => {
   const openTab = await tabOpener(t)

@@ -11,24 +11,20 @@ async function tabsOf(t) {
   return () => browser.open(site.blank)
 }
 
-test(
-  'a tab whose cluster was destroyed does not destroy the next one of its name',
-  { ...LIMIT, tags: ['ci'] },
-  async (t) => {
-    const openTab = await tabsOf(t)
-    const stale = await adding(await openTab(), 1)
-    const tab = await adding(await openTab(), 2)
-    await album(tab, 'destroy')
-    await closes(stale)
+test('a tab whose cluster was destroyed does not destroy the next one of its name', LIMIT, async (t) => {
+  const openTab = await tabsOf(t)
+  const stale = await adding(await openTab(), 1)
+  const tab = await adding(await openTab(), 2)
+  await album(tab, 'destroy')
+  await closes(stale)
 
-    await adding(tab, 3)
-    await album(stale, 'destroy')
-    await album(tab, 'close')
-    await album(stale, 'destroy')
-    await album(tab, 'open')
-    await hasAll(tab, [3])
-  },
-)
+  await adding(tab, 3)
+  await album(stale, 'destroy')
+  await album(tab, 'close')
+  await album(stale, 'destroy')
+  await album(tab, 'open')
+  await hasAll(tab, [3])
+})
 
 test('a tab that waits for a cluster gets a new one when the owner destroys it', LIMIT, async (t) => {
   const openTab = await tabsOf(t)

@@ -29,23 +29,19 @@ async function start(t) {
   }
 }
 
-test(
-  "a second tab's settings take effect, and stay when the first tab inherits the cluster",
-  { ...LONG, tags: ['ci'] },
-  async (t) => {
-    const newTab = await start(t)
-    const old = await newTab()
-    await old.open({ config: { ...WEEK, 'num.partitions': 2 } })
-    const updated = await newTab()
-    assert.equal(await updated.open({ config: FOR_EVER }), 'owner')
-    assert.equal(await updated.config('log.retention.ms'), '-1')
+test("a second tab's settings take effect, and stay when the first tab inherits the cluster", LONG, async (t) => {
+  const newTab = await start(t)
+  const old = await newTab()
+  await old.open({ config: { ...WEEK, 'num.partitions': 2 } })
+  const updated = await newTab()
+  assert.equal(await updated.open({ config: FOR_EVER }), 'owner')
+  assert.equal(await updated.config('log.retention.ms'), '-1')
 
-    await old.becomes('joined')
-    await updated.page.close()
-    await old.becomes('owner')
-    assert.deepEqual([await old.config('log.retention.ms'), await old.config('num.partitions')], ['-1', '2'])
-  },
-)
+  await old.becomes('joined')
+  await updated.page.close()
+  await old.becomes('owner')
+  assert.deepEqual([await old.config('log.retention.ms'), await old.config('num.partitions')], ['-1', '2'])
+})
 
 test('so do the settings that are not stored', LONG, async (t) => {
   const newTab = await start(t)

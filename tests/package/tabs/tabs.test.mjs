@@ -115,7 +115,7 @@ test('a group spreads over tabs, and goes on without a tab that is closed', { ti
 for (const how of ['closed', 'crashed']) {
   test(
     `the owner's tab is ${how} under load: another goes on with the brokers, and every acked record is there once, in order`,
-    { timeout: 240_000, tags: ['ci'] },
+    { timeout: 240_000 },
     async (t) => {
       const { browser, tabs } = await openTabs(t, 3)
       const [first, second, third] = tabs
@@ -157,7 +157,7 @@ for (const how of ['closed', 'crashed']) {
   )
 }
 
-test('no tab takes a peer for an older one if the lock of its version is gone first', { tags: ['ci'] }, async (t) => {
+test('no tab takes a peer for an older one if the lock of its version is gone first', async (t) => {
   const {
     tabs: [first, ...others],
   } = await openTabs(t, 3)

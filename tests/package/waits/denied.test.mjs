@@ -35,28 +35,24 @@ async function start(t, ...acls) {
   return { cluster, brokers, warn, consume, send, admin: cluster.kafka().admin() }
 }
 
-test(
-  'drained waits for the records that a consumer was refused, until it may read them',
-  { tags: ['ci'] },
-  async (t) => {
-    const { cluster, brokers, consume, send, admin } = await start(t, WRITE, GROUP)
-    await send()
-    await (
-      await consume()
-    ).crash
-    await outlasts((limit) => cluster.drained(limit), NO_READ)
-    await cluster.drained({ except: [{ group: 'g' }] })
+test('drained waits for the records that a consumer was refused, until it may read them', async (t) => {
+  const { cluster, brokers, consume, send, admin } = await start(t, WRITE, GROUP)
+  await send()
+  await (
+    await consume()
+  ).crash
+  await outlasts((limit) => cluster.drained(limit), NO_READ)
+  await cluster.drained({ except: [{ group: 'g' }] })
 
-    await admin.createAcls({ acl: [READ] })
-    const { got, consumer } = await join(t, brokers, 'g', { fromBeginning: true })
-    await cluster.drained()
-    assert.deepEqual(got, ['a lamp'])
-    await consumer.disconnect()
-    await send(0)
-    await send(1)
-    await cluster.drained()
-  },
-)
+  await admin.createAcls({ acl: [READ] })
+  const { got, consumer } = await join(t, brokers, 'g', { fromBeginning: true })
+  await cluster.drained()
+  assert.deepEqual(got, ['a lamp'])
+  await consumer.disconnect()
+  await send(0)
+  await send(1)
+  await cluster.drained()
+})
 
 test('drained notices a right that is revoked after waitFor, until a reset', async (t) => {
   const { cluster, consume, send, admin } = await start(t, READ, GROUP)

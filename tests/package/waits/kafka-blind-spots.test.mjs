@@ -30,7 +30,7 @@ async function readAlone(t, kafka) {
   return Object.assign(handler, { consumer })
 }
 
-test('a test leaves out its own consumer, by its group or its client id', { tags: ['ci'] }, async (t) => {
+test('a test leaves out its own consumer, by its group or its client id', async (t) => {
   const { cluster, brokers, send } = await withOrders(t)
   const billing = await join(t, brokers, 'billing', { clientId: 'billing' })
   const probe = await join(t, brokers, 'probe', { clientId: 'test' })
@@ -417,7 +417,7 @@ test('the message of a library that commits early names its own setting', async 
   assert.match((await refusalOf(cluster.drained())).message, /Use FetchMessage/)
 })
 
-test('a library that commits early is a blind spot until it is trusted', { tags: ['ci'] }, async (t) => {
+test('a library that commits early is a blind spot until it is trusted', async (t) => {
   const { cluster, brokers, send } = await withOrders(t)
   await join(t, brokers, 'billing', { clientId: 'aiokafka-0.12.0' })
   await cluster.waitFor({ group: 'billing' })

@@ -33,40 +33,36 @@ async function receive(channel) {
   return held[0]
 }
 
-test(
-  'drained waits for the message of a cancelled consumer, and for a consumer that is away for a moment',
-  { tags: ['ci'] },
-  async (t) => {
-    const { cluster, connect, sender } = await withMail(t)
-    const worker = await connect('mailer')
-    await publish(sender, 'mail', ['a', 'b'])
-    assert.deepEqual(await cluster.drained(), { blindSpots: [] })
+test('drained waits for the message of a cancelled consumer, and for a consumer that is away for a moment', async (t) => {
+  const { cluster, connect, sender } = await withMail(t)
+  const worker = await connect('mailer')
+  await publish(sender, 'mail', ['a', 'b'])
+  assert.deepEqual(await cluster.drained(), { blindSpots: [] })
 
-    const first = await receive(worker)
-    let isAcked = false
-    const acked = cluster.drained({ timeout: 60_000 }).then(() => isAcked)
-    await outlasts((limit) => cluster.drained(limit), /'mail' has 1 ready and 1 unacknowledged/)
-    isAcked = true
-    worker.ack(first)
-    await outlasts(
-      (limit) => cluster.drained(limit),
-      /'mail' has 1 ready and 0 unacknowledged messages, and its consumers may come back/,
-    )
+  const first = await receive(worker)
+  let isAcked = false
+  const acked = cluster.drained({ timeout: 60_000 }).then(() => isAcked)
+  await outlasts((limit) => cluster.drained(limit), /'mail' has 1 ready and 1 unacknowledged/)
+  isAcked = true
+  worker.ack(first)
+  await outlasts(
+    (limit) => cluster.drained(limit),
+    /'mail' has 1 ready and 0 unacknowledged messages, and its consumers may come back/,
+  )
 
-    // This consumer fails, which returns its message to the queue.
-    const failing = await connect('mailer')
-    await receive(failing)
-    await failing.close()
-    let isFinished = false
-    const finishedInTime = cluster.drained().then(({ blindSpots }) => ({ blindSpots, isFinished }))
-    await cluster.drained({ except: [{ clientId: 'mailer' }] })
-    const second = await receive(worker)
-    isFinished = true
-    worker.ack(second)
-    assert.deepEqual(await finishedInTime, { blindSpots: [], isFinished: true })
-    assert.equal(await acked, true)
-  },
-)
+  // This consumer fails, which returns its message to the queue.
+  const failing = await connect('mailer')
+  await receive(failing)
+  await failing.close()
+  let isFinished = false
+  const finishedInTime = cluster.drained().then(({ blindSpots }) => ({ blindSpots, isFinished }))
+  await cluster.drained({ except: [{ clientId: 'mailer' }] })
+  const second = await receive(worker)
+  isFinished = true
+  worker.ack(second)
+  assert.deepEqual(await finishedInTime, { blindSpots: [], isFinished: true })
+  assert.equal(await acked, true)
+})
 
 test('messages that a consumer has left fail the wait until a reset, and the error names the cure', async (t) => {
   const { cluster, connect, sender } = await withMail(t)
@@ -102,7 +98,7 @@ test("a reset ends the blind spots of the last test's messages", async (t) => {
   }
 })
 
-test('the timeout names a job whose handler has not finished', { tags: ['ci'] }, async (t) => {
+test('the timeout names a job whose handler has not finished', async (t) => {
   const cluster = await open(t, ONE_BROKER)
   const jobs = await openJobs(cluster, 'mail')
   let finish
@@ -226,7 +222,7 @@ test("a subscriber in RabbitMQ's STOMP dialect is left out by its header client-
   assert.match((await refusalOf(cluster.drained({ except }))).message, /the STOMP client at .* header client-id/)
 })
 
-test('automatic acks are a blind spot from the first message on', { tags: ['ci'] }, async (t) => {
+test('automatic acks are a blind spot from the first message on', async (t) => {
   const { cluster, connect, sender, stompUrl } = await withMail(t)
   const worker = await connect('mailer')
   await worker.consume('mail', () => {}, { noAck: true })

@@ -72,20 +72,16 @@ test("an admin's look at the offsets is not taken for the start of a consumer", 
   await cluster.drained()
 })
 
-test(
-  'a consumer that loses its first commit with its membership, and begins at the end again, is not drained',
-  { tags: ['more'] },
-  async (t) => {
-    const cluster = await open(t, { ...ONE_BROKER, topics: ['orders'] })
-    const billing = await join(t, await cluster.listen(), 'billing')
-    await cluster.waitFor({ group: 'billing' })
-    const fault = cluster.injectFault({ api: 'OffsetCommit', error: 'UNKNOWN_MEMBER_ID' })
-    await sendTo(cluster.kafka().producer(), 'orders', 'a')
-    await fault.fired()
-    await outlasts((limit) => cluster.drained(limit), /'billing' has not committed its records .*fromBeginning: true/)
-    assert.deepEqual(billing.got, ['a'])
-  },
-)
+test('a consumer that loses its first commit with its membership, and begins at the end again, is not drained', async (t) => {
+  const cluster = await open(t, { ...ONE_BROKER, topics: ['orders'] })
+  const billing = await join(t, await cluster.listen(), 'billing')
+  await cluster.waitFor({ group: 'billing' })
+  const fault = cluster.injectFault({ api: 'OffsetCommit', error: 'UNKNOWN_MEMBER_ID' })
+  await sendTo(cluster.kafka().producer(), 'orders', 'a')
+  await fault.fired()
+  await outlasts((limit) => cluster.drained(limit), /'billing' has not committed its records .*fromBeginning: true/)
+  assert.deepEqual(billing.got, ['a'])
+})
 
 test('a consumer that starts at the end is drained after a restore', async (t) => {
   const cluster = await open(t, { ...ONE_BROKER, topics: ['orders:2'] })
@@ -141,38 +137,34 @@ for (const kind of /** @type {const} */ (['classic', 'consumer', 'share']))
     assert.deepEqual(handler.got, ['new'])
   })
 
-test(
-  'a stopped group counts only if it is named, also after a restart and with compacted records',
-  { tags: ['more'] },
-  async (t) => {
-    const eager = { 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
-    const configEntries = Object.entries({ 'cleanup.policy': 'compact', ...eager })
-    const topic = { topic: 'orders', configEntries: configEntries.map(([name, value]) => ({ name, value })) }
-    const cluster = await open(t, { brokers: 1, config: { 'log.cleaner.backoff.ms': 20 }, topics: [topic] })
-    const kafka = cluster.kafka()
-    const offsets = { groupId: 'billing', topic: 'orders' }
-    const producer = kafka.producer({ transactionalId: 'shop' })
-    async function write(value) {
-      const transaction = await producer.transaction()
-      // The marker is newer, so it begins a segment, and the record can be compacted.
-      await transaction.send({ topic: 'orders', messages: [{ key: value, value, timestamp: Date.now() - 100 }] })
-      await (value === 'aborted' ? transaction.abort() : transaction.commit())
-    }
-    await write('tea')
-    await kafka.admin().setOffsets({ ...offsets, partitions: [{ partition: 0, offset: '0' }] })
-    await cluster.drained()
-    await outlasts((limit) => cluster.drained({ group: 'billing', ...limit }), /'billing' has a lag of 2/)
-    await kafka.admin().setOffsets({ ...offsets, partitions: [{ partition: 0, offset: '1' }] })
-    await cluster.kill(1)
-    await outlasts((limit) => cluster.drained(limit), /too few brokers answer/)
-    await cluster.start(1)
-    await cluster.drained({ group: 'billing' })
+test('a stopped group counts only if it is named, also after a restart and with compacted records', async (t) => {
+  const eager = { 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
+  const configEntries = Object.entries({ 'cleanup.policy': 'compact', ...eager })
+  const topic = { topic: 'orders', configEntries: configEntries.map(([name, value]) => ({ name, value })) }
+  const cluster = await open(t, { brokers: 1, config: { 'log.cleaner.backoff.ms': 20 }, topics: [topic] })
+  const kafka = cluster.kafka()
+  const offsets = { groupId: 'billing', topic: 'orders' }
+  const producer = kafka.producer({ transactionalId: 'shop' })
+  async function write(value) {
+    const transaction = await producer.transaction()
+    // The marker is newer, so it begins a segment, and the record can be compacted.
+    await transaction.send({ topic: 'orders', messages: [{ key: value, value, timestamp: Date.now() - 100 }] })
+    await (value === 'aborted' ? transaction.abort() : transaction.commit())
+  }
+  await write('tea')
+  await kafka.admin().setOffsets({ ...offsets, partitions: [{ partition: 0, offset: '0' }] })
+  await cluster.drained()
+  await outlasts((limit) => cluster.drained({ group: 'billing', ...limit }), /'billing' has a lag of 2/)
+  await kafka.admin().setOffsets({ ...offsets, partitions: [{ partition: 0, offset: '1' }] })
+  await cluster.kill(1)
+  await outlasts((limit) => cluster.drained(limit), /too few brokers answer/)
+  await cluster.start(1)
+  await cluster.drained({ group: 'billing' })
 
-    // A consumer without `read_committed` would get this record, until compaction removes it.
-    await write('aborted')
-    await cluster.drained({ group: 'billing' })
-  },
-)
+  // A consumer without `read_committed` would get this record, until compaction removes it.
+  await write('aborted')
+  await cluster.drained({ group: 'billing' })
+})
 
 test('a crash is not taken for the end of the work, and does not block a group that never commits', async (t) => {
   const cluster = await open(t, { topics: ['orders:3'] })
@@ -249,49 +241,45 @@ test('queues of each type, streams and queues with a Kafka topic wait for their 
   await outlasts((limit) => cluster.drained(limit), /'quorum' .* 1 ready .* its consumers may come back/)
 })
 
-test(
-  'JMS topics count their subscribers, and delayed or unselected messages are not waited for',
-  { tags: ['more'] },
-  async (t) => {
-    const cluster = await open(t, ONE_BROKER)
-    const client = await Stomp.open((await cluster.listen({ stompPort: 0 })).stompUrl)
-    defer(t, () => client.socket.destroy())
-    const ack = 'client-individual'
-    await client.call('SUBSCRIBE', { id: 1, ack, destination: '/topic/prices.tea' })
-    await client.call('SUBSCRIBE', { id: 2, ack, destination: '/topic/news' })
-    await outlasts((limit) => cluster.waitFor({ topic: 'prices.tea', consumers: 2, ...limit }), /has 1 of 2 consumers/)
-    await outlasts((limit) => cluster.waitFor({ topic: 'price.tea', ...limit }), /only .*topic 'prices.tea'/)
-    client.write('SUBSCRIBE', { id: 3, destination: '/topic/prices.*' })
-    client.write('SUBSCRIBE', { id: 4, ack, destination: '/queue/mail', selector: "land = 'fi'" })
-    await cluster.waitFor({ topic: 'prices.tea', consumers: 2 })
-    await cluster.waitFor({ queue: 'mail' })
-    await client.call('SEND', { destination: '/queue/mail', land: 'se' })
-    await client.call('SEND', { destination: '/queue/mail', land: 'fi', AMQ_SCHEDULED_DELAY: 3_600_000 })
-    await cluster.drained()
+test('JMS topics count their subscribers, and delayed or unselected messages are not waited for', async (t) => {
+  const cluster = await open(t, ONE_BROKER)
+  const client = await Stomp.open((await cluster.listen({ stompPort: 0 })).stompUrl)
+  defer(t, () => client.socket.destroy())
+  const ack = 'client-individual'
+  await client.call('SUBSCRIBE', { id: 1, ack, destination: '/topic/prices.tea' })
+  await client.call('SUBSCRIBE', { id: 2, ack, destination: '/topic/news' })
+  await outlasts((limit) => cluster.waitFor({ topic: 'prices.tea', consumers: 2, ...limit }), /has 1 of 2 consumers/)
+  await outlasts((limit) => cluster.waitFor({ topic: 'price.tea', ...limit }), /only .*topic 'prices.tea'/)
+  client.write('SUBSCRIBE', { id: 3, destination: '/topic/prices.*' })
+  client.write('SUBSCRIBE', { id: 4, ack, destination: '/queue/mail', selector: "land = 'fi'" })
+  await cluster.waitFor({ topic: 'prices.tea', consumers: 2 })
+  await cluster.waitFor({ queue: 'mail' })
+  await client.call('SEND', { destination: '/queue/mail', land: 'se' })
+  await client.call('SEND', { destination: '/queue/mail', land: 'fi', AMQ_SCHEDULED_DELAY: 3_600_000 })
+  await cluster.drained()
 
-    for (const [destination, target] of Object.entries({
-      '/topic/news': { topic: 'news' },
-      '/queue/mail': { queue: 'mail' },
-    })) {
-      await client.call('SEND', { destination, land: 'fi' })
-      await cluster.drained({ topic: 'prices.tea' })
-      await outlasts((limit) => cluster.drained({ ...target, ...limit }), /1 unacknowledged/)
-      client.write('ACK', { id: (await client.take(1))[0].headers.ack })
-      await cluster.drained()
-    }
-
-    const jobs = await openJobs(cluster, 'resize')
-    const done = []
-    jobs.work(async ({ data }) => void done.push(data))
-    await cluster.waitFor({ queue: 'jobs.resize' })
-    await jobs.pause()
-    await Promise.all([jobs.add('now'), jobs.add('later', { delay: 3_600_000 })])
-    await outlasts((limit) => cluster.drained(limit), /'jobs.resize' is paused, and has 1 ready/)
-    await jobs.resume()
+  for (const [destination, target] of Object.entries({
+    '/topic/news': { topic: 'news' },
+    '/queue/mail': { queue: 'mail' },
+  })) {
+    await client.call('SEND', { destination, land: 'fi' })
+    await cluster.drained({ topic: 'prices.tea' })
+    await outlasts((limit) => cluster.drained({ ...target, ...limit }), /1 unacknowledged/)
+    client.write('ACK', { id: (await client.take(1))[0].headers.ack })
     await cluster.drained()
-    assert.deepEqual(done, ['now'])
-  },
-)
+  }
+
+  const jobs = await openJobs(cluster, 'resize')
+  const done = []
+  jobs.work(async ({ data }) => void done.push(data))
+  await cluster.waitFor({ queue: 'jobs.resize' })
+  await jobs.pause()
+  await Promise.all([jobs.add('now'), jobs.add('later', { delay: 3_600_000 })])
+  await outlasts((limit) => cluster.drained(limit), /'jobs.resize' is paused, and has 1 ready/)
+  await jobs.resume()
+  await cluster.drained()
+  assert.deepEqual(done, ['now'])
+})
 
 test('the waits leave no trace, work under fake timers, and end with their signal or the cluster', async (t) => {
   const cluster = await open(t, { ...ONE_BROKER, topics: ['orders'] })
