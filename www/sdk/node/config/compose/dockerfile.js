@@ -59,7 +59,7 @@ export function readDockerfile(text, context, args, target) {
       stage = structuredClone(stages.get(first)) ?? { image: first, env: new Map(), mounts: [], runs: [] }
       if (words[2]) stages.set(words[2], stage)
     } else if (instruction === 'ARG') {
-      for (const [name, value] of pairsIn(words)) if (!buildArgs.has(name)) buildArgs.set(name, value)
+      for (const [name, value] of pairsIn(words)) buildArgs.getOrInsert(name, value)
     } else if (instruction === 'ENV') {
       const pairs = first.includes('=') ? pairsIn(words) : [[first, words.slice(1).join(' ')]]
       for (const [name, value] of pairs) stage.env.set(name, value)

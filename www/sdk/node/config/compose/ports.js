@@ -33,11 +33,8 @@ export function publishedPorts(entries, replica) {
     for (let at = 0; at < inside.size; at++) {
       const step = inside.size === 1 ? replica : at
       const isFree = outside.first === 0 || step >= outside.size || (inside.size > 1 && replica > 0)
-      const ports = published.get(inside.first + at) ?? []
-      published.set(inside.first + at, ports)
-      ports.push(isFree ? 0 : outside.first + step)
-      if (ports.length === 1) addresses.set(inside.first + at, [])
-      addresses.get(inside.first + at)?.push(address.replace(/^\[|]$/g, ''))
+      published.getOrInsert(inside.first + at, []).push(isFree ? 0 : outside.first + step)
+      addresses.getOrInsert(inside.first + at, []).push(address.replace(/^\[|]$/g, ''))
     }
   }
   return { published, addresses, wrong }

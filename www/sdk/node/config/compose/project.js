@@ -73,13 +73,12 @@ export function loadProject(files, env) {
 
   /** @param {string} path */
   function open(path) {
-    if (!opened.has(path)) {
+    return opened.getOrInsertComputed(path, () => {
       const text = readText(path, undefined, withoutYamlComments)
       const warn = (/** @type {string} */ sentence) => void warnings.push(`${path}: ${sentence}`)
       const [root = {}, ...later] = within(path, () => parseYaml(text ?? '', warn)).map(mappingOf)
-      opened.set(path, text === undefined ? undefined : { path, root, later })
-    }
-    return opened.get(path)
+      return text === undefined ? undefined : { path, root, later }
+    })
   }
 
   /**
@@ -188,7 +187,7 @@ export function loadProject(files, env) {
   const project = (givenName || basename(folder)).toLowerCase().replace(/^[\W_]+|[^\w-]/g, '')
   variables.set('COMPOSE_PROJECT_NAME', project)
   // Files mount `$PWD/…`, which Windows does not set.
-  if (!variables.has('PWD')) variables.set('PWD', process.cwd())
+  variables.getOrInsertComputed('PWD', () => process.cwd())
   add(files, folder, variables)
 
   const services = [...declared].map(([name, { declaration, variables: serviceVariables }]) => {

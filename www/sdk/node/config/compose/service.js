@@ -119,7 +119,7 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
 
   for (const variable of Object.keys(mappingOf(keys.environment))) env.delete(variable)
   for (const pair of environment) env.set(...pair)
-  for (const [variable, value] of built?.env ?? []) if (!env.has(variable)) env.set(variable, value)
+  for (const [variable, value] of built?.env ?? []) env.getOrInsert(variable, value)
 
   const files = new ContainerFiles([
     ...(built?.mounts ?? []),

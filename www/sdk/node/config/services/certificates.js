@@ -30,9 +30,9 @@ export function pemOfStore(bytes, password = '', keyPassword = password) {
   const { toPem } = createRequire(import.meta.url)('./keystores.cjs')
   const id = JSON.stringify([bytes.toString('base64'), password, keyPassword])
   const read = () => toPem(bytes, password, keyPassword)
-  const pem = decrypted.get(id) ?? String(runInNewContext('read()', { read }, { timeout: DECRYPT_MS_MAX }))
-  decrypted.set(id, pem)
-  return pem
+  return decrypted.getOrInsertComputed(id, () =>
+    String(runInNewContext('read()', { read }, { timeout: DECRYPT_MS_MAX })),
+  )
 }
 
 /**
@@ -65,11 +65,8 @@ function privateKey(options) {
     const input = JSON.stringify(options)
     const script = `require('crypto').createPrivateKey(JSON.parse(require('fs').readFileSync(0))).export({ type: 'pkcs8', format: 'pem' })`
     const child = { input, timeout: DECRYPT_MS_MAX, env: { ...process.env, NODE_OPTIONS: '' } }
-    const pem =
-      decrypted.get(input) ??
-      String(spawnSync(process.execPath, ['--openssl-legacy-provider', '-p', script], child).stdout)
-    decrypted.set(input, pem)
-    return createPrivateKey(pem)
+    const convert = () => String(spawnSync(process.execPath, ['--openssl-legacy-provider', '-p', script], child).stdout)
+    return createPrivateKey(decrypted.getOrInsertComputed(input, convert))
   }
 }
 

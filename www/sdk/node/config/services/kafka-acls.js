@@ -61,8 +61,7 @@ export function kafkaAclsFlags(words) {
       call.unread ??= 'it has an unknown or ambiguous flag'
       continue
     }
-    const values = flags.get(name) ?? []
-    flags.set(name, values)
+    const values = flags.getOrInsert(name, [])
     if (SWITCHES.includes(name)) continue
     const isOptional = OPTIONAL_VALUE.includes(name)
     const value = attached ?? (isOptional && words[at + 1]?.startsWith('-') ? undefined : words[++at])

@@ -80,10 +80,8 @@ export function sharedConfigs(brokers, { count, countIs, overridden, refusalOf }
   /** @type {Set<string>} */
   const differing = new Set()
   for (const { configs } of brokers)
-    for (const [name, config] of new Map(configs.map((one) => [configNamed(one[0]), one]))) {
-      if (!shared.has(name)) shared.set(name, config)
-      else if (shared.get(name)?.[1] !== config[1] && !isIdle(config[0])) differing.add(name)
-    }
+    for (const [name, config] of new Map(configs.map((one) => [configNamed(one[0]), one])))
+      if (shared.getOrInsert(name, config)[1] !== config[1] && !isIdle(config[0])) differing.add(name)
 
   // If the racks differ, drop the config: giving all brokers the first rack would mislead clients.
   if (differing.delete('broker.rack') && shared.delete('broker.rack') && !overridden.includes('broker.rack'))

@@ -87,7 +87,7 @@ export function changeOf(words) {
 export function disputedIn(changes) {
   /** @type {Map<string, Set<unknown>>} */
   const forms = new Map()
-  for (const { key, form } of changes) forms.set(key, (forms.get(key) ?? new Set()).add(form))
+  for (const { key, form } of changes) forms.getOrInsert(key, new Set()).add(form)
   return new Set(changes.flatMap(({ key, words }) => (words && forms.get(key)?.size !== 1 ? [words] : [])))
 }
 
