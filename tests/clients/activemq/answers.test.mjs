@@ -13,7 +13,7 @@ async function check(t, protocol, answers) {
 
 test("tabmq gives ActiveMQ's answers over STOMP", async (t) => check(t, 'stomp', await runStomp(await startTabmq(t))))
 
-for (const [client, release] of Object.entries({ client: '6', 'client-5': '5.18' }))
+for (const [client, release] of Object.entries({ client: '6', 'client-5': '5' }))
   test(
     `tabmq gives ActiveMQ's answers to activemq-client ${release}`,
     { skip: lacksJava(), tags: ['tools'] },

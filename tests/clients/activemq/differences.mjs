@@ -1,4 +1,4 @@
-// Where tabmq answers the programs otherwise than ActiveMQ 6.3.3, and why. In the case's answers, `activemq` becomes
+// Where tabmq answers the programs otherwise than ActiveMQ 6.4.1, and why. In the case's answers, `activemq` becomes
 // `tabmq`.
 import assert from 'node:assert/strict'
 
@@ -7,7 +7,7 @@ const DIFFERENCES = [
   {
     name: /^(the highest common version|heartbeats are)/,
     reason: 'tabmq says who it is, after the name that clients look for.',
-    activemq: /server:ActiveMQ\/6\.3\.3/g,
+    activemq: /server:ActiveMQ\/[\d.]+/g,
     tabmq: '$& (tabmq)',
   },
   {

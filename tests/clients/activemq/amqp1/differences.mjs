@@ -1,4 +1,4 @@
-// Where tabmq answers the programs otherwise than ActiveMQ 6.3.3, and why.
+// Where tabmq answers the programs otherwise than ActiveMQ 6.4.1, and why.
 
 /** @type {import('../../amqp1/program.mjs').Difference[]} */
 export const DIFFERENCES = [

@@ -11,17 +11,18 @@
         <dependency>
           <groupId>org.apache.activemq</groupId>
           <artifactId>activemq-client</artifactId>
-          <version>6.3.3</version>
+          <version>6.4.1</version>
         </dependency>
       </dependencies>
     </profile>
     <profile>
+      <!-- Programs that import javax.jms need the client of ActiveMQ 5. -->
       <id>client-5</id>
       <dependencies>
         <dependency>
           <groupId>org.apache.activemq</groupId>
           <artifactId>activemq-client</artifactId>
-          <version>5.18.7</version>
+          <version>5.19.13</version>
         </dependency>
       </dependencies>
     </profile>
@@ -32,17 +33,17 @@
         <dependency>
           <groupId>org.apache.activemq</groupId>
           <artifactId>activemq-stomp</artifactId>
-          <version>6.3.3</version>
+          <version>6.4.1</version>
         </dependency>
         <dependency>
           <groupId>org.apache.activemq</groupId>
           <artifactId>activemq-amqp</artifactId>
-          <version>6.3.3</version>
+          <version>6.4.1</version>
         </dependency>
         <dependency>
           <groupId>org.apache.activemq</groupId>
           <artifactId>activemq-kahadb-store</artifactId>
-          <version>6.3.3</version>
+          <version>6.4.1</version>
         </dependency>
       </dependencies>
     </profile>
@@ -52,12 +53,12 @@
         <dependency>
           <groupId>org.apache.qpid</groupId>
           <artifactId>qpid-jms-client</artifactId>
-          <version>2.10.0</version>
+          <version>2.11.0</version>
         </dependency>
         <dependency>
           <groupId>org.apache.activemq</groupId>
           <artifactId>activemq-client</artifactId>
-          <version>6.3.3</version>
+          <version>6.4.1</version>
         </dependency>
       </dependencies>
     </profile>
