@@ -5,7 +5,7 @@ set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
-version=3.0.12
+version=3.0.13
 venv=target/kafka-python-$version
 if [ ! -e "$venv/ready" ]; then
   log=$(mktemp)

@@ -7,7 +7,7 @@ import { locked } from '../../../scripts/lib/files.mjs'
 import { BRIEFLY, jarsOf, lacksJava } from '../../support/queues/activemq.mjs'
 import { fromRoot } from '../../support/root.mjs'
 
-const PYTHON_PACKAGES = ['aiokafka==0.15.0', 'celery==5.7.0', 'confluent-kafka==2.16.2', 'pika==1.5.2']
+const PYTHON_PACKAGES = ['aiokafka==0.15.0', 'celery==5.7.0', 'confluent-kafka==2.17.0', 'pika==1.5.2']
 const NPM_PACKAGES = [
   '@nestjs/common@12',
   '@nestjs/core@12',

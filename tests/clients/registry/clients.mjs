@@ -53,7 +53,7 @@ async function fromNpm(name, ...packages) {
   return createRequire(`${await installOnce(name, packages, (folder) => run('npm', [...words, '--prefix', folder]))}/`)
 }
 
-export const confluentPackages = () => fromNpm('confluent', '@confluentinc/schemaregistry@1.10.1', 'expect@29.7.0')
+export const confluentPackages = () => fromNpm('confluent', '@confluentinc/schemaregistry@1.10.1', 'expect@30.5.2')
 
 /**
  * @param {(plan: Plan) => Promise<unknown>} step
@@ -133,7 +133,7 @@ const reader = (broker, decode) =>
 export const CLIENTS = {
   // First, so that the others read Protobuf schemas that arrived as descriptors.
   async python(server) {
-    const packages = ['confluent-kafka[avro,json,protobuf]==2.16.2', 'grpcio-tools==1.86.1']
+    const packages = ['confluent-kafka[avro,json,protobuf]==2.17.0', 'grpcio-tools==1.86.1']
     const folder = await installOnce('python', packages, async (folder) => {
       await run('python3', ['-m', 'venv', folder])
       await run(join(folder, 'bin/pip'), ['install', ...packages])

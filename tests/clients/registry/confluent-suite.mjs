@@ -75,7 +75,9 @@ export async function confluentSuite(t, { broker, url }) {
   }
   for (const part of ['avro', 'json', 'client']) {
     const filename = installed.resolve(`@confluentinc/schemaregistry/dist/e2e/schemaregistry-${part}.spec.js`)
-    const load = compileFunction(readFileSync(filename, 'utf8'), ['exports', 'require'], { filename })
+    // Jest 30 lacks this alias.
+    const source = readFileSync(filename, 'utf8').replaceAll('.toThrowError(', '.toThrow(')
+    const load = compileFunction(source, ['exports', 'require'], { filename })
     load({}, (name) => replaced[name] ?? createRequire(filename)(name))
   }
   return tests

@@ -13,7 +13,7 @@ for (const version of ['3.13.7', '4.2.5'])
     await checkRabbitmq(t, version[0], rabbitmq)
   })
 
-for (const version of ['3.9.1', '4.4.0'])
+for (const version of ['3.9.2', '4.4.0'])
   test(`Apache Kafka ${version} gives the results of its major version`, async (t) => {
     const address = await startKafka(t, { version })
     assert.ok(address, 'Kafka is not to be had here')

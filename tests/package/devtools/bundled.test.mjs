@@ -169,7 +169,7 @@ test('the devtools and the elements work in Next, with their types for TSX', LIM
     'next.config.js': `export default { ${NEXT_OFFLINE} }`,
     'app/page.tsx': NEXT_PAGE,
   }
-  const cwd = await installExample(t, 'next', files, ['typescript@5', '@types/react@19', '@types/node@22'])
+  const cwd = await installExample(t, 'next', files, ['typescript@7', '@types/react@19', '@types/node@26'])
   await succeed(cwd, 'npm', 'run', 'build')
   for (const command of ['start', 'dev'])
     await t.test(`next ${command}`, async (t) => {

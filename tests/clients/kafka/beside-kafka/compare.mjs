@@ -94,7 +94,7 @@ const PROGRAMS = {
   'confluent-kafka': {
     async install() {
       await run('python3', '-m', 'venv', join(OUT, 'python'))
-      await run(join(OUT, 'python/bin/pip'), 'install', 'confluent-kafka==2.16.2')
+      await run(join(OUT, 'python/bin/pip'), 'install', 'confluent-kafka==2.17.0')
     },
     print: ({ address }) => run(join(OUT, 'python/bin/python'), join(HERE, 'confluent.py'), address),
   },

@@ -14,7 +14,7 @@ const PRODUCE = 0
 const RELEASES = [
   { version: '3.0.2' },
   { version: '3.5.2' },
-  { version: '3.9.1' },
+  { version: '3.9.2' },
   { version: '4.4.0', features: ['transaction.version=1', 'group.version=0', 'share.version=0'] },
 ]
 

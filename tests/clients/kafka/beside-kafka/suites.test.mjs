@@ -11,8 +11,8 @@ import { run } from '../../../support/system/run.mjs'
 import { startKafka } from '../../../support/kafka/apache.mjs'
 import { gateway, tabmq, until } from '../../../support/node.mjs'
 
-const KAFKA_PYTHON = '3.0.12'
-const FRANZ_GO = 'v1.22.4'
+const KAFKA_PYTHON = '3.0.13'
+const FRANZ_GO = 'v1.22.6'
 const FOLDER = fromRoot(`target/suites-${KAFKA_PYTHON}-${FRANZ_GO}`)
 
 /**

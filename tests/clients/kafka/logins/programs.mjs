@@ -19,7 +19,7 @@ import { conversations } from './conversations.mjs'
 
 export const USERS = { alice: 'alice-secret', bob: 'bob-secret' }
 export const CONFIG = { 'offsets.topic.num.partitions': 1, 'group.initial.rebalance.delay.ms': 0 }
-const PYTHON = fromRoot('target/confluent-kafka-2.16.2')
+const PYTHON = fromRoot('target/confluent-kafka-2.17.0')
 
 /** @param {string} name */
 export const here = (name) => fileURLToPath(new URL(name, import.meta.url))
@@ -69,7 +69,7 @@ async function write(kafka, topic) {
 async function withConfluent({ sasl, saslTls, tls }) {
   if (!existsSync(`${PYTHON}/ready`)) {
     await run('python3', '-m', 'venv', PYTHON)
-    await run(`${PYTHON}/bin/pip`, 'install', 'confluent-kafka==2.16.2')
+    await run(`${PYTHON}/bin/pip`, 'install', 'confluent-kafka==2.17.0')
     await run('touch', `${PYTHON}/ready`)
   }
   return run(`${PYTHON}/bin/python`, here('confluent.py'), sasl, saslTls, tls.certFile)

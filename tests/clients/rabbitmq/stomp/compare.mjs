@@ -17,13 +17,13 @@ const FOLDER = fromRoot('tests/clients/rabbitmq/stomp/applications')
 const APPLICATIONS = {
   'rx-stomp-2': {
     install: `echo '{}' >package.json
-      npm install --silent @stomp/rx-stomp@2 @stomp/stompjs@7 rxjs@7 uuid@11 ws@8`,
+      npm install --silent @stomp/rx-stomp@2 @stomp/stompjs@7 rxjs@7 uuid@14 ws@8`,
     file: 'rpc.mjs',
     command: [process.execPath],
     url: 'stompWsUrl',
     printed: ['one call: 5', '50 calls at once: true', 'a stream: 3 2 1', 'bytes: 3,2,1,0', 'after a reconnect: 42'],
   },
-  'spring-stomp-relay-6.2': {
+  'spring-stomp-relay-7.1': {
     install: `mvn --batch-mode --quiet --file ${FOLDER}/pom.xml dependency:copy-dependencies -DoutputDirectory="$PWD/jars"`,
     file: 'Relay.java',
     command: ['java', '-cp', 'jars/*'],

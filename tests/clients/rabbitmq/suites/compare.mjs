@@ -39,10 +39,10 @@ const SUITES = {
     command: './suite.test -test.v -test.timeout 10m',
     line: /^--- (?<outcome>PASS|FAIL|SKIP): (?<name>\S+)/gm,
   },
-  'aio-pika-10.2.1': {
+  'aio-pika-10.2.11': {
     // A fixture traces each allocation of the client. On a busy machine, tests then miss their time limits with either
     // broker.
-    install: `${fromPyPi('aio-pika', '10.2.1', 'aiomisc aiomisc-pytest shortuuid timeout-decorator')}
+    install: `${fromPyPi('aio-pika', '10.2.11', 'aiomisc aiomisc-pytest shortuuid timeout-decorator')}
       sed -i 's/^@pytest.fixture(autouse=True)$/@pytest.fixture/' tests/conftest.py`,
     copy: 'tests/docker_client.py',
     // The two files that are left out need certificates, and restart their own containers. The tests of a leak and of
@@ -56,20 +56,20 @@ const SUITES = {
     command: `${PYTEST} t/integration/test_py_amqp.py -k 'not test_failed_ and not Failover'`,
     line: BY_PYTEST,
   },
-  'celery-5.6': {
-    install: "python3 -m venv venv && venv/bin/pip install -q 'celery==5.6.*' pytest pytest-timeout",
+  'celery-5.7.0': {
+    install: 'python3 -m venv venv && venv/bin/pip install -q celery==5.7.0 pytest pytest-timeout',
     copy: 'test_celery.py',
     command: `${PYTEST} test_celery.py`,
     line: BY_PYTEST,
   },
-  'nestjs-11': {
+  'nestjs-12': {
     install: `echo '{}' >package.json
-      npm install --silent @nestjs/{common,core,microservices}@11 amqplib amqp-connection-manager reflect-metadata rxjs`,
+      npm install --silent @nestjs/{common,core,microservices}@12 amqplib amqp-connection-manager reflect-metadata rxjs`,
     copy: 'nestjs.cjs',
     command: 'node nestjs.cjs',
     line: BY_PROGRAM,
   },
-  'spring-amqp-4.1': {
+  'spring-amqp-4.2': {
     install: `mvn --batch-mode --quiet --file ${HERE}/pom.xml dependency:copy-dependencies -DoutputDirectory="$PWD/jars"`,
     command: `java -cp 'jars/*' ${HERE}/Spring.java`,
     line: BY_PROGRAM,

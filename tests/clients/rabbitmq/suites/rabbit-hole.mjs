@@ -9,8 +9,8 @@ import { run } from '../../../support/system/run.mjs'
 import { fromRoot, resultFile } from '../../../support/browser.mjs'
 import { startRabbitMq } from '../../../support/queues/rabbitmq.mjs'
 
-const MODULE = 'github.com/michaelklishin/rabbit-hole/v3@v3.5.0'
-const FOLDER = fromRoot('target/suites/rabbit-hole-3.5.0')
+const MODULE = 'github.com/michaelklishin/rabbit-hole/v3@v3.6.0'
+const FOLDER = fromRoot('target/suites/rabbit-hole-3.6.0')
 
 /**
  * The tests that pass only with RabbitMQ: why, how many, and their names.
@@ -90,7 +90,7 @@ async function prepare(url) {
 }
 
 /**
- * Whether each test has passed, by its name. Three tests skip themselves, and are left out.
+ * Whether each test has passed, by its name. Tests that skip themselves are left out.
  * @param {string} broker
  * @param {{ amqpUrl?: string, managementUrl?: string }} urls
  * @returns {Promise<Map<string, boolean>>}
