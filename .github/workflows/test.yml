@@ -22,11 +22,11 @@ jobs:
         with:
           node-version: 26
       - run: rustup default 1.100
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version-file: tests/clients/kafka/beside-kafka/franz-go/go.mod
           cache: false
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: |
             ~/.cache/tabmq
@@ -60,7 +60,7 @@ jobs:
           node-version: 26
       - run: rustup default 1.100
       # Without Java, Python or Go, tests would be skipped, which fails the run.
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -68,10 +68,10 @@ jobs:
         run: |
           curl -fsSL https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3/apache-maven-3.10.3-bin.tar.gz | tar -xz -C "$RUNNER_TEMP"
           echo "$RUNNER_TEMP/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version-file: tests/clients/frameworks/apps/sarama/go.mod
           cache: false
