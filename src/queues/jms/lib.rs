@@ -31,4 +31,4 @@ pub use message::{BodyKind, JmsMessage};
 pub use tabmq_queues::jms::{Address, AddressKind};
 
 /// The release of ActiveMQ Classic whose behaviour this is.
-pub const ACTIVEMQ_VERSION: &str = "6.3.3";
+pub const ACTIVEMQ_VERSION: &str = "6.4.1";

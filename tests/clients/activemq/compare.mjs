@@ -12,12 +12,6 @@ import { PRINTED, USERS } from './logins.mjs'
 import { format, recorded, recordingOf, runJms, runStomp } from './program.mjs'
 import { startTabmq } from './tabmq.mjs'
 
-/**
- * tabmq may announce an earlier release that answers the same. answers.test.mjs checks its number.
- * @param {unknown} answers
- */
-const ofAnyRelease = (answers) => JSON.parse(JSON.stringify(answers).replace(/(?<=server:ActiveMQ\/)[\d.]+/g, 'N'))
-
 for (const [protocol, run] of Object.entries({ stomp: runStomp, jms: runJms }))
   test(`tabmq answers ${protocol} as ActiveMQ does, or differences.mjs says why not`, async (t) => {
     const activemq = await startActiveMq()
@@ -27,12 +21,8 @@ for (const [protocol, run] of Object.entries({ stomp: runStomp, jms: runJms }))
     assert.doesNotMatch(format(theirs), /the case has failed/)
     if (process.env.UPDATE) await writeFile(recordingOf(protocol), format(theirs))
     for (const [name, lines] of Object.entries(theirs))
-      await t.test(name, () => assert.deepEqual(ofAnyRelease(ours[name]), ofAnyRelease(expected(name, lines))))
-    assert.deepEqual(
-      ofAnyRelease(await recorded(protocol)),
-      ofAnyRelease(theirs),
-      'the recording is not what ActiveMQ answers',
-    )
+      await t.test(name, () => assert.deepEqual(ours[name], expected(name, lines)))
+    assert.deepEqual(await recorded(protocol), theirs, 'the recording is not what ActiveMQ answers')
   })
 
 test('ActiveMQ gives the applications what applications.test.mjs expects of tabmq', async (t) => {
