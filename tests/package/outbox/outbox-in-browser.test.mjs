@@ -105,7 +105,7 @@ test(
     const page = await (await openChromium(t)).open(`${shop.url}/pages/blank.html`)
     let post = 0
     shop.answer = () => /** @type {const} */ ([200, 503, 'lose', 200, 'hang', 200, 429])[post++ % 7]
-    await call(page, 'open', 'a', { maxRecords: 3 })
+    await call(page, 'open', 'a', { maxRecords: 3, timeout: 1000 })
     const keys = ['ann', 'ben', 'cy', null]
     const sent = orders(120, (n) => keys[n % 4])
     for (let n = 0; n < 120; n += 40) await call(page, 'put', sent.slice(n, n + 40))

@@ -11,7 +11,6 @@ export async function open(tab, options = {}) {
   const cluster = here.cluster ?? (await createCluster({ name: 'shop' }))
   const outbox = await cluster.upstream({
     topic: 'orders',
-    timeout: 1000,
     retry: { initialRetryTime: 20, maxRetryTime: 200 },
     send: (records, { signal }) =>
       fetch(`/ingest?tab=${tab}`, { method: 'POST', body: JSON.stringify(records), signal }),
