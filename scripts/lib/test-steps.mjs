@@ -11,7 +11,7 @@ import { rustLinters } from './rust.mjs'
 import { systemPackages } from './system.mjs'
 import { kcat, ruff, shellcheck, testRunner, trunk, wasmPack } from './tools.mjs'
 
-/** The wasm that `npm test` runs. With `release`, it also runs all Rust tests, and the tier `ci` can use its build. */
+/** The wasm that `npm test` runs. With `release`, it also lints and tests the native Rust. */
 export const PROFILE = process.env.TABMQ_TEST_PROFILE || 'quick'
 
 /** @param {string} what */
@@ -80,9 +80,14 @@ export const STEPS = {
   },
   async clippy() {
     await rustLinters()
-    await cargo('clippy --quiet --workspace --all-targets -- -D warnings')
-    // src/hosts/web and tests/web exist on wasm32 only.
+    await cargo('clippy --quiet --all-targets -- -D warnings')
+  },
+  /** The registry, src/hosts/web and tests/web are for wasm32 only. */
+  async 'clippy-wasm'() {
+    await rustLinters()
     await cargo(`clippy --quiet --target ${WASM} --lib --test web --examples -- -D warnings`)
+    // Its libraries have many macros, which the build has compiled with this profile.
+    await cargo(`clippy --quiet --target ${WASM} --profile ${PROFILE} -p tabmq-registry -- -D warnings`)
   },
   /** Lints of the JavaScript and the scripts. */
   async js() {
@@ -116,6 +121,12 @@ export const STEPS = {
   go: async () => (find('go') ? run(['scripts/unix/go-vet.sh']) : skip('the lints of Go (go is missing)')),
 
   native: () => cargo('test --quiet --no-fail-fast', NATIVE),
+  /** The steps `native` and `clippy` in the time of the first: Clippy is a compiler that also lints. */
+  async 'native-clippy'() {
+    await rustLinters()
+    const clippy = { RUSTC_WORKSPACE_WRAPPER: 'clippy-driver', CARGO_BUILD_WARNINGS: 'deny' }
+    await cargo('test --quiet --no-fail-fast', { ...NATIVE, ...clippy })
+  },
   unit: () => cargo('test --quiet --lib', NATIVE),
   /** Builds the native Lab, with which the browsers' runs of the Lab are compared. The step `native` does that too. */
   'native-lab': () => cargo('test --quiet --test lab --no-run'),
@@ -198,23 +209,23 @@ export const TIERS = {
   /** `npm test` */
   async quick({ run, beside }) {
     const browser = beside('browser')
-    if (PROFILE === 'release') beside('native')
+    if (PROFILE === 'release') beside('native-clippy')
     const isBuilt = await run(PROFILE === 'release' ? 'build' : 'build-quick')
     beside('wasm', (await browser) && isBuilt)
     await run('tests', isBuilt)
   },
   /** `npm run check` */
-  check: ({ run }) => run('fmt clippy js types unit'),
+  check: ({ run }) => run('fmt clippy clippy-wasm js types unit'),
   /** What CI runs before `npm test`. */
   lint: ({ run }) => run('fmt js python go'),
   /** What CI runs after it. */
   async ci({ run, beside }) {
-    beside('clippy')
+    beside('clippy-wasm')
     await run('types tests-ci')
   },
   /** `make test-more`: lint, ci, and all that CI leaves out. */
   async more({ run, beside }) {
-    beside('fmt js python go native clients bugs later-seeds clippy')
+    beside('fmt js python go native clients bugs later-seeds clippy clippy-wasm')
     await run('types trunk wasm-firefox runtimes native-lab tests-ci tests-more tests-tools', await run('build'))
   },
   /** `make release-check`, after `more`. The quick build comes first, so that the release stays in dist/. */

@@ -30,6 +30,6 @@ test('a make target runs each tier of the schedule', async () => {
 test("make test-more has CI's steps, and GitHub's jobs have the others", async () => {
   const workflow = readFileSync(fromRoot('.github/workflows/test.yml'), 'utf8')
   const jobs = /^ {8}steps:\n((?: {10}- .*\n)+)/m.exec(workflow)[1].match(/\w[\w-]*/g)
-  const inCi = ['native', ...(await stepsOf('lint')), ...(await stepsOf('ci'))]
+  const inCi = ['native', 'clippy', ...(await stepsOf('lint')), ...(await stepsOf('ci'))]
   assert.deepEqual(new Set(await stepsOf('more')), new Set([...inCi, ...jobs]))
 })
