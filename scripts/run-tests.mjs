@@ -4,11 +4,11 @@
 //
 // From the environment:
 //
-//   TABMQ_JOBS          how many files run at a time (default: one more than the processors, at most 6). With 1, their output is printed
+//   TABMQ_JOBS          how many files run at a time (default: two more than the processors, at most 6). With 1, their output is printed
 //   TABMQ_SCHEDULE      another table than tests/schedule.txt, for the test files in its folder
 //   TABMQ_TIME_LIMIT_S  how long one file may take (default: 1200)
 //   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
-//   TABMQ_BUSY          a file that exists while other work takes the processors; meanwhile one file fewer runs, and none alone
+//   TABMQ_BUSY          a file that exists while other work takes the processors; meanwhile two files fewer run, and none alone
 import { appendFileSync, closeSync, existsSync, mkdtempSync, openSync, readFileSync, statSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join, relative, resolve, sep } from 'node:path'
@@ -44,7 +44,7 @@ let ended = 0
 
 await main(async () => {
   if (tiers.length === 0) refuse(`usage: node scripts/run-tests.mjs ${TIERS.join('|')}... [FOLDER or FILE ...]`)
-  jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 1, 6))
+  jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 2, 6))
   limitS = numberOf('TABMQ_TIME_LIMIT_S', 1200)
   files = chooseFiles()
   process.exitCode = await runAll()
@@ -80,7 +80,7 @@ async function runAll() {
   const isBusy = () => existsSync(process.env.TABMQ_BUSY ?? '')
   /** @param {number} job */
   const work = async (job) => {
-    while (job === 1 && isBusy() && waiting.length > 0) await pause(200)
+    while ((job === 1 || job === 2) && isBusy() && waiting.length > 0) await pause(200)
     for (let file; (file = waiting.shift());) results.set(file, await run(file))
   }
   await Promise.all(Array.from({ length: jobs }, (_, job) => work(job)))

@@ -19,8 +19,8 @@ vet() (
   package=(.)
   # Outside of a module, Go needs the names of the files.
   [ -f "$(go env GOMOD)" ] || package=(./*.go)
-  # The dependencies are compiled only for their types, so they need no optimization.
-  if output=$(CGO_ENABLED=0 go vet -gcflags='all=-N -l -dwarf=false' "${package[@]}" 2>&1); then exit; fi
+  # The dependencies are compiled only for their types, so they need no optimization. Fewer collections save time too.
+  if output=$(CGO_ENABLED=0 GOGC=400 go vet -gcflags='all=-N -l -dwarf=false' "${package[@]}" 2>&1); then exit; fi
   status=0
   while IFS= read -r line; do
     case $line in '# '* | 'go: downloading '*) continue ;; esac

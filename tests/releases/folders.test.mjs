@@ -11,7 +11,7 @@ import { contentsOf, recordsOf } from '../support/storage/contents.mjs'
 import { fromRoot, open, sendTo, tabmq, until } from '../support/node.mjs'
 import { checkAmqp1 } from './amqp1.mjs'
 import { unpackFolder } from './kept-folder.mjs'
-import { since } from '../support/storage/releases.mjs'
+import { ageOf, since } from '../support/storage/releases.mjs'
 import { RAN, run } from './pages/jobs.js'
 import { checkQueues, checkTopicPermission } from '../support/storage/stored-queues.mjs'
 import { checkSchemas } from './schemas.mjs'
@@ -82,6 +82,7 @@ test('an older folder has the current version before a broker changes its index'
 const checkJobs = async (cluster) => assert.deepEqual(await run(await openJobs(cluster, 'uploads'), until), RAN)
 
 for (const release of since('3576a2af')) {
+  const options = { tags: ageOf(release) > 1 ? ['more'] : [] }
   const isSince = (commit) => since(commit).includes(release)
   const check = async (t, cluster) => {
     const amqpUrl = await checkQueues(t, cluster)
@@ -92,11 +93,11 @@ for (const release of since('3576a2af')) {
     if (isSince('9ff9baa2')) await checkTopicPermission(t, amqpUrl)
   }
 
-  test(`a data folder of ${release} opens whole, with its queues`, async (t) => {
+  test(`a data folder of ${release} opens whole, with its queues`, options, async (t) => {
     await check(t, await openWhole(t, `${release}/folder.json.gz`))
   })
 
-  test(`a snapshot of ${release} with queues is restored whole`, async (t) => {
+  test(`a snapshot of ${release} with queues is restored whole`, options, async (t) => {
     const cluster = await open(t, { config: { 'log.retention.ms': -1 } })
     await cluster.restore(kept(`${release}/queues.zip.gz`))
     const { contents } = JSON.parse(kept(`${release}/folder.json.gz`).toString())

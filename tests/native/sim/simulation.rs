@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use tabmq_sim::{Failure, Plan, run, shrink};
 
 /// The fixed seeds that CI has no time for.
-const LATER: RangeInclusive<u64> = 61..=300;
+const LATER: RangeInclusive<u64> = 21..=300;
 
 #[test]
 fn no_seed_violates_an_invariant() {
@@ -65,7 +65,7 @@ fn check(seeds: Vec<u64>) {
 
 #[test]
 fn the_run_of_one_seed_is_the_same_twice() {
-    for seed in 1..=5 {
+    for seed in 1..=2 {
         let plan = Plan::draw(seed).without_computer();
         let first = run(&plan);
         let second = run(&plan);

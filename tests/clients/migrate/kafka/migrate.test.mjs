@@ -9,13 +9,9 @@ const LIMIT = { timeout: 300_000 }
 /** @param {import('node:test').TestContext} t */
 const prepare = async (t) => Migration.prepare(t, await openTabmq(t))
 
-test(
-  'apps continue exactly where they were after their data folder is migrated',
-  { ...LIMIT, tags: ['ci'] },
-  async (t) => {
-    await fromFolder(await prepare(t))
-  },
-)
+test('apps continue exactly where they were after their data folder is migrated', LIMIT, async (t) => {
+  await fromFolder(await prepare(t))
+})
 
 test('a migration of a snapshot that is killed three times loses and repeats nothing', LIMIT, async (t) => {
   await fromSnapshot(await prepare(t), ['copying small batches', 'copying the journal', 'setting offsets'], 1)

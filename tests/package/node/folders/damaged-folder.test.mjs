@@ -33,38 +33,42 @@ async function filled(t, brokers) {
 }
 
 for (const brokers of [1, 3])
-  test(`damage to a file costs ${brokers === 1 ? 'one broker only its damaged batches' : 'three brokers nothing'}`, async (t) => {
-    const whole = await filled(t, brokers)
-    for (const { kind, how, broker, damage } of casesOf(Object.keys(KINDS), brokers))
-      await t.test(`${kind}, ${how}`, { timeout: 120_000 }, async (t) => {
-        const dataDir = scratch(t)
-        const [ending, text] = KINDS[kind]
-        const warnings = []
-        t.mock.method(console, 'warn', (warning) => warnings.push(warning))
-        fs.cpSync(whole, dataDir, { recursive: true })
-        const isOurs = (name) => name === 'tabmq.json' || name.startsWith(`broker-${broker}`)
-        const [name, before] = contentsOf(dataDir).find(
-          ([name, bytes]) => isOurs(name) && name.endsWith(ending) && bytes.includes(text),
-        )
-        const after = damage(before)
-        if (after) fs.writeFileSync(join(dataDir, name), after)
-        else fs.rmSync(join(dataDir, name))
-        const damaged = contentsOf(dataDir)
-        const found = await served(tabmq, { dataDir })
-        if (found.refusal) {
-          assert.ok(brokers === 1 || kind === 'the catalog', found.refusal)
-          assert.deepEqual(contentsOf(dataDir), damaged)
-        }
-        await assertOnlyDamageIsLost({
-          brokers,
-          before,
-          after,
-          found,
-          warnings,
-          salvaged: () => salvaged(tabmq, { dataDir }),
+  test(
+    `damage to a file costs ${brokers === 1 ? 'one broker only its damaged batches' : 'three brokers nothing'}`,
+    { tags: brokers === 1 ? [] : ['more'] },
+    async (t) => {
+      const whole = await filled(t, brokers)
+      for (const { kind, how, broker, damage } of casesOf(Object.keys(KINDS), brokers))
+        await t.test(`${kind}, ${how}`, { timeout: 120_000 }, async (t) => {
+          const dataDir = scratch(t)
+          const [ending, text] = KINDS[kind]
+          const warnings = []
+          t.mock.method(console, 'warn', (warning) => warnings.push(warning))
+          fs.cpSync(whole, dataDir, { recursive: true })
+          const isOurs = (name) => name === 'tabmq.json' || name.startsWith(`broker-${broker}`)
+          const [name, before] = contentsOf(dataDir).find(
+            ([name, bytes]) => isOurs(name) && name.endsWith(ending) && bytes.includes(text),
+          )
+          const after = damage(before)
+          if (after) fs.writeFileSync(join(dataDir, name), after)
+          else fs.rmSync(join(dataDir, name))
+          const damaged = contentsOf(dataDir)
+          const found = await served(tabmq, { dataDir })
+          if (found.refusal) {
+            assert.ok(brokers === 1 || kind === 'the catalog', found.refusal)
+            assert.deepEqual(contentsOf(dataDir), damaged)
+          }
+          await assertOnlyDamageIsLost({
+            brokers,
+            before,
+            after,
+            found,
+            warnings,
+            salvaged: () => salvaged(tabmq, { dataDir }),
+          })
         })
-      })
-  })
+    },
+  )
 
 test("a folder without its only broker's files is refused, and a file that is not the broker's is set aside", async (t) => {
   const dataDir = await filled(t, 1)

@@ -101,7 +101,7 @@ async function stop({ child, closed }) {
 
 const settingsIn = (dataDir) => JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).catalog.settings
 
-test("a port that can't be opened leaves each byte of the folder as it was", async (t) => {
+test("a port that can't be opened leaves each byte of the folder as it was", { tags: ['ci'] }, async (t) => {
   const { dataDir } = await stored(t)
   const before = contentsOf(dataDir)
   const busy = String(await busyPort(t))
@@ -158,7 +158,7 @@ test('a refused snapshot, topic or file of definitions leaves topics and setting
   await assertUnchanged()
 })
 
-test('the retention of a refused start deletes nothing', async (t) => {
+test('the retention of a refused start deletes nothing', { tags: ['ci'] }, async (t) => {
   const { dataDir, assertUnchanged } = await stored(t, { fill: fillOld })
   const good = ['--load', await snapshotWith(t, 'invoices')]
 

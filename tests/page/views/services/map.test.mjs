@@ -42,7 +42,7 @@ const ships = (page) => says(page, `${card('service:shipping')} [data-rate]`, /[
 
 test(
   'a shop is built on an empty map, runs on each broker, and opens from its link',
-  { timeout: 240_000, tags: ['quick'] },
+  { timeout: 240_000 },
   async (t) => {
     const site = await startSite(t)
     const page = await openPage(withOneBroker(await openChromium(t)), site, { view: 'map' })
