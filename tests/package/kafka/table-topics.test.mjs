@@ -50,6 +50,7 @@ test("a table's topic", { timeout: 180_000 }, async (t) => {
 
   await t.test('stays deleted until a write follows', async (t) => {
     const tables = [tableOf(t, 'deleted'), tableOf(t, 'deleted', withoutEvents)]
+    await Promise.all(tables.map(({ ready }) => ready))
     for (const table of tables) {
       await table.put('old', 1)
       await admin.deleteTopics({ topics: ['deleted'] })
@@ -64,6 +65,21 @@ test("a table's topic", { timeout: 180_000 }, async (t) => {
       await Promise.all(range(3).map((n) => table.put('new', n)))
       assert.deepEqual([rowsOf(table), await configsOf('deleted')], [{ new: 2 }, CREATED])
     }
+  })
+
+  await t.test('may be deleted during the first load', async (t) => {
+    await create('vanishing', COMPACT)
+    const consumers = Object.getPrototypeOf(withoutEvents.consumer({ topic: 'vanishing' }))
+    const { run } = consumers
+    async function runAfterDeletion(options) {
+      await admin.deleteTopics({ topics: ['vanishing'] })
+      return run.call(this, options)
+    }
+    const { mock } = t.mock.method(consumers, 'run', runAfterDeletion, { times: 1 })
+    logged.length = 0
+    await tableOf(t, 'vanishing', withoutEvents).ready
+    // A table that waits until its consumer gives up would warn.
+    assert.deepEqual([mock.callCount(), logged], [1, []])
   })
 
   await t.test('may be replaced just before a put', async (t) => {

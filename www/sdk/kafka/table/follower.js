@@ -88,9 +88,8 @@ export class Follower {
   }
 
   /** Resolves when the first reader has loaded. It waits for brokers that are down. */
-  async start() {
-    await this.withReader(async () => {})
-    void this.#watchTopicId()
+  start() {
+    return this.withReader(async () => {})
   }
 
   /**
@@ -200,6 +199,8 @@ export class Follower {
     }
     const reader = new Reader(topicId, { ...this.#parts, onChange, onCrash, onGrowth: () => this.#checkTopicId() })
 
+    // The topic can be deleted during the first load too.
+    if (!this.reader) void this.#watchTopicId()
     this.reader?.ending.abort()
     this.reader = reader
     this.#loading = this.#load(reader)
