@@ -220,7 +220,7 @@ function readScripts(starts, files, assumesSuccess, missingUsers) {
     variables.set('?', [UNKNOWN])
     for (const [name, values] of assigned.slice(from))
       if (variables.get(name) === values) variables.set(name, [UNKNOWN])
-    if (jump && !possibleJumps.has(jump)) possibleJumps.set(jump, assigned.length)
+    if (jump) possibleJumps.getOrInsert(jump, assigned.length)
     jump = ''
   }
 

@@ -164,7 +164,7 @@ export class Backlog {
       const starts = await this.#admin.listOffsets({ topic, at: 'logStart' })
       const ends = await this.#admin.listOffsets({ topic, at: 'lastStable' })
       const spans = starts.map(({ partition, offset }, at) => ({ partition, start: +offset, end: +ends[at].offset }))
-      if (!this.#ends.has(topic)) this.#ends.set(topic, endsOf(spans))
+      this.#ends.getOrInsertComputed(topic, () => endsOf(spans))
       return { id: topics[0].topicId.replaceAll('-', ''), spans }
     } catch (error) {
       if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') return undefined
