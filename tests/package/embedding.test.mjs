@@ -97,15 +97,19 @@ test('sends go on if the back/forward cache has dropped their wake-up', { timeou
   assert.deepEqual(found, ['2', '3'])
 })
 
-test('tabs whose pages have the package from different places share a cluster', { timeout: 120_000 }, async (t) => {
-  const url = await site(t, () => ({ 'access-control-allow-origin': '*' }))
-  const cdn = await site(t, () => ({ 'access-control-allow-origin': '*' }))
-  const browser = await openChromium(t)
-  const first = await browser.open(url + PAGE)
-  const second = await browser.open(url + PAGE)
-  assert.equal((await use(first)).role, 'owner')
-  assert.equal((await use(second, `${cdn}/sdk/index.js`)).role, 'joined')
-})
+test(
+  'tabs whose pages have the package from different places share a cluster',
+  { tags: ['ci'], timeout: 120_000 },
+  async (t) => {
+    const url = await site(t, () => ({ 'access-control-allow-origin': '*' }))
+    const cdn = await site(t, () => ({ 'access-control-allow-origin': '*' }))
+    const browser = await openChromium(t)
+    const first = await browser.open(url + PAGE)
+    const second = await browser.open(url + PAGE)
+    assert.equal((await use(first)).role, 'owner')
+    assert.equal((await use(second, `${cdn}/sdk/index.js`)).role, 'joined')
+  },
+)
 
 test('a page with Trusted Types has to allow one policy, by its name', { timeout: 120_000 }, async (t) => {
   const policy = "require-trusted-types-for 'script'; trusted-types tabmq"

@@ -3,8 +3,11 @@ import assert from 'node:assert/strict'
 import { readFileSync, readdirSync } from 'node:fs'
 import { test } from 'node:test'
 import { TIERS, readSchedule } from '../../scripts/lib/schedule.mjs'
-import { TIERS as STEP_TIERS } from '../../scripts/lib/test-steps.mjs'
 import { fromRoot } from '../support/root.mjs'
+
+// As in CI.
+process.env.TABMQ_TEST_PROFILE = 'release'
+const { TIERS: STEP_TIERS } = await import('../../scripts/lib/test-steps.mjs')
 
 /** The steps that a tier runs. */
 async function stepsOf(tier) {
@@ -30,6 +33,7 @@ test('a make target runs each tier of the schedule', async () => {
 test("make test-more has CI's steps, and GitHub's jobs have the others", async () => {
   const workflow = readFileSync(fromRoot('.github/workflows/test.yml'), 'utf8')
   const jobs = /^ {8}steps:\n((?: {10}- .*\n)+)/m.exec(workflow)[1].match(/\w[\w-]*/g)
+  assert.ok((await stepsOf('quick')).includes('native-clippy'))
   const inCi = ['native', 'clippy', ...(await stepsOf('lint')), ...(await stepsOf('ci'))]
   assert.deepEqual(new Set(await stepsOf('more')), new Set([...inCi, ...jobs]))
 })

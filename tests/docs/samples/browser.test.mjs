@@ -132,7 +132,7 @@ test('the quick start works without a bundler, and continues after a reload', LI
   assert.equal(printed.filter((line) => line === '0 two apples').length, 1)
 })
 
-test('a second tab joins the first, and the worker of each sends a record', LIMIT, async (t) => {
+test('a second tab joins the first, and the worker of each sends a record', { ...LIMIT, tags: ['ci'] }, async (t) => {
   const [open, lend, worker] = samplesOf('docs/browser/tabs.md')
   const report = `
     await cluster.kafka().admin().ensureTopics({ topics: [{ topic: 'orders' }] })
@@ -149,26 +149,33 @@ test('a second tab joins the first, and the worker of each sends a record', LIMI
   await prints(printed, '1 two apples')
 })
 
-test('the outbox sends an order, and sends it again after the server has refused it', LIMIT, async (t) => {
-  const refused = 'await new Promise((done) => outbox.subscribe(({ failed }) => failed && done()))\n'
-  const [start, ...rest] = samplesOf('docs/browser/outbox.md')
-  const program = [USER, start, refused, 'const confirm = () => true\n', ...rest].join('')
-  /** @type {string[]} */
-  const posted = []
-  await runInPage(t, program, async ({ context }) => {
-    await context.route('**/ingest', (route) => {
-      posted.push(route.request().postDataJSON()[0].value)
-      return route.fulfill({ status: posted.length === 1 ? 400 : 200 })
+test(
+  'the outbox sends an order, and sends it again after the server has refused it',
+  { ...LIMIT, tags: ['ci'] },
+  async (t) => {
+    const refused = 'await new Promise((done) => outbox.subscribe(({ failed }) => failed && done()))\n'
+    const [start, ...rest] = samplesOf('docs/browser/outbox.md')
+    const program = [USER, start, refused, 'const confirm = () => true\n', ...rest].join('')
+    /** @type {string[]} */
+    const posted = []
+    await runInPage(t, program, async ({ context }) => {
+      await context.route('**/ingest', (route) => {
+        posted.push(route.request().postDataJSON()[0].value)
+        return route.fulfill({ status: posted.length === 1 ? 400 : 200 })
+      })
     })
-  })
-  await until('the order is sent again', () => posted.length === 2)
-  assert.deepEqual(posted, ['two apples', 'two apples'])
-})
+    await until('the order is sent again', () => posted.length === 2)
+    assert.deepEqual(posted, ['two apples', 'two apples'])
+  },
+)
 
-test('a job is uploaded after a retry, and so is the thumbnail that a Web Worker makes', LIMIT, async (t) => {
-  // tests/package/bundlers/photos.test.mjs builds with the last sample's settings.
-  const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
-  const main = `${USER}let status = 500
+test(
+  'a job is uploaded after a retry, and so is the thumbnail that a Web Worker makes',
+  { ...LIMIT, tags: ['ci'] },
+  async (t) => {
+    // tests/package/bundlers/photos.test.mjs builds with the last sample's settings.
+    const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
+    const main = `${USER}let status = 500
     const contentOf = (file) =>
       file.type ? createImageBitmap(file).then(({ width, height }) => width + 'x' + height) : file.text()
     const fetch = async (url, { body }) => (console.log(status, await contentOf(body)), new Response('', { status }))
@@ -180,11 +187,12 @@ test('a job is uploaded after a retry, and so is the thumbnail that a Web Worker
     const { canvas } = new OffscreenCanvas(400, 300).getContext('2d')
     thumbnails.on('done', () => (stopWorker(), console.log('stopped')))
     await thumbnails.add({ file: await canvas.convertToBlob() })`
-  const withUrls = (/** @type {string} */ code) =>
-    code.replace(/'tabmq(?:\/(\w+))?'/g, (_, name = 'index') => `'./node_modules/tabmq/${name}.js'`)
-  const { printed } = await openApp(t, { 'main.js': withUrls(main), 'thumbnails.js': withUrls(worker) })
-  for (const line of ['0 to upload, 1 failed', '200 a picture', '200 200x150', 'stopped']) await prints(printed, line)
-})
+    const withUrls = (/** @type {string} */ code) =>
+      code.replace(/'tabmq(?:\/(\w+))?'/g, (_, name = 'index') => `'./node_modules/tabmq/${name}.js'`)
+    const { printed } = await openApp(t, { 'main.js': withUrls(main), 'thumbnails.js': withUrls(worker) })
+    for (const line of ['0 to upload, 1 failed', '200 a picture', '200 200x150', 'stopped']) await prints(printed, line)
+  },
+)
 
 test('the devtools open on Traffic', LIMIT, async (t) => {
   const entry = '"tabmq/devtools": "./node_modules/tabmq/devtools.js"'

@@ -48,36 +48,32 @@ test('a worker that is closed gives back the jobs that wait for their turn', LIM
   assert.deepEqual(await jobs.counts(), { waiting: COUNT - 1, delayed: 0, active: 0, failed: 0 })
 })
 
-test(
-  'in a page, slow handlers take breaks, and a second tab leaves the cluster to its owner',
-  { ...LIMIT, tags: ['more'] },
-  async (t) => {
-    await import('../../support/kafkajs/build.mjs')
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const owner = await browser.open(`${site.url}/pages/blank.html`)
-    await owner.evaluate(openInPage)
-    const joined = await browser.open(`${site.url}/pages/blank.html`)
-    await joined.evaluate(openInPage)
+test('in a page, slow handlers take breaks, and a second tab leaves the cluster to its owner', LIMIT, async (t) => {
+  await import('../../support/kafkajs/build.mjs')
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const owner = await browser.open(`${site.url}/pages/blank.html`)
+  await owner.evaluate(openInPage)
+  const joined = await browser.open(`${site.url}/pages/blank.html`)
+  await joined.evaluate(openInPage)
 
-    let runs = 0
-    const run = (/** @type {string} */ client, /** @type {number} */ count, /** @type {boolean} */ isAsync) =>
-      owner.evaluate(
-        async ({ client, name, count, isAsync }) => {
-          const urls = ['/vendor/amqp-clients.js', '/sdk/amqp.js', '/sdk/jobs.js', '/pages/queues/backlogs.js']
-          const parts = Object.assign({}, ...(await Promise.all(urls.map((url) => import(url)))))
-          const { cluster, queues } = Object(globalThis)
-          Object.assign(parts, { cluster, queues, kafkajs: await import(String('/dist-test/kafkajs.js')) })
-          return parts.workOff(await parts.BACKLOGS[client](parts, name, count), count, isAsync)
-        },
-        { client, name: `work-${++runs}`, count, isAsync },
-      )
+  let runs = 0
+  const run = (/** @type {string} */ client, /** @type {number} */ count, /** @type {boolean} */ isAsync) =>
+    owner.evaluate(
+      async ({ client, name, count, isAsync }) => {
+        const urls = ['/vendor/amqp-clients.js', '/sdk/amqp.js', '/sdk/jobs.js', '/pages/queues/backlogs.js']
+        const parts = Object.assign({}, ...(await Promise.all(urls.map((url) => import(url)))))
+        const { cluster, queues } = Object(globalThis)
+        Object.assign(parts, { cluster, queues, kafkajs: await import(String('/dist-test/kafkajs.js')) })
+        return parts.workOff(await parts.BACKLOGS[client](parts, name, count), count, isAsync)
+      },
+      { client, name: `work-${++runs}`, count, isAsync },
+    )
 
-    for (const client of Object.keys(BACKLOGS))
-      for (const isAsync of [false, true]) check(`${client}, async: ${isAsync}`, await run(client, 30, isAsync))
-    // This lasts longer than a tab waits for an owner that does not answer.
-    check('a long backlog', await run('stompjs', 1500, false))
-    const roles = await Promise.all([owner, joined].map((page) => page.evaluate('cluster.role')))
-    assert.deepEqual(roles, ['owner', 'joined'])
-  },
-)
+  for (const client of Object.keys(BACKLOGS))
+    for (const isAsync of [false, true]) check(`${client}, async: ${isAsync}`, await run(client, 30, isAsync))
+  // This lasts longer than a tab waits for an owner that does not answer.
+  check('a long backlog', await run('stompjs', 1500, false))
+  const roles = await Promise.all([owner, joined].map((page) => page.evaluate('cluster.role')))
+  assert.deepEqual(roles, ['owner', 'joined'])
+})

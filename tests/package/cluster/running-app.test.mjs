@@ -179,7 +179,7 @@ test('a running share consumer gets the restored records', async (t) => {
   }
 })
 
-test('a job that ran during a restore does not complete the restored one', async (t) => {
+test('a job that ran during a restore does not complete the restored one', { tags: ['ci'] }, async (t) => {
   const cluster = await open(t, ALONE)
   const jobs = await openJobs(cluster, 'mails')
   await jobs.add('saved')

@@ -348,7 +348,7 @@ test('a call that does not end is named by the broker, an event, the page and th
 
 test(
   "when the site's data is cleared, both tabs are told and closed, and a new tab opens an empty cluster",
-  LONG,
+  { ...LONG, tags: ['ci'] },
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t, { engine: 'LevelDB' })

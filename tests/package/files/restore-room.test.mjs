@@ -170,7 +170,7 @@ test("the site's other data takes from a browser's quota", { timeout: 180_000 },
   assert.deepEqual(found, ['large', 'large', 80, 80])
 })
 
-test("the files of jobs are no room in a browser's quota", { timeout: 180_000 }, async (t) => {
+test("the files of jobs are no room in a browser's quota", { tags: ['ci'], timeout: 180_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)

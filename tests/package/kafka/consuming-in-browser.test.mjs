@@ -63,50 +63,58 @@ test('after a reload a group reads what was sent since it first began', { ...OPT
   assert.deepEqual((await shop('handled')).sort(), ['0:3', '1:3'])
 })
 
-test('a frozen tab gives its partitions to the others, and takes its share again', OPTIONS, async (t) => {
-  const openTab = await start(t, 2)
-  const owner = await openTab()
-  const other = await openTab()
-  const has = (shop, count) => until(`a tab has ${count}`, async () => (await shop('figures')).partitions === count)
-  // Only leaving can end so long a session in time.
-  for (const shop of [owner, other]) await shop('consume', { sessionTimeout: 600_000 })
-  await has(owner, 1)
+test(
+  'a frozen tab gives its partitions to the others, and takes its share again',
+  { ...OPTIONS, tags: ['ci'] },
+  async (t) => {
+    const openTab = await start(t, 2)
+    const owner = await openTab()
+    const other = await openTab()
+    const has = (shop, count) => until(`a tab has ${count}`, async () => (await shop('figures')).partitions === count)
+    // Only leaving can end so long a session in time.
+    for (const shop of [owner, other]) await shop('consume', { sessionTimeout: 600_000 })
+    await has(owner, 1)
 
-  // Playwright keeps its pages visible, so Chromium won't freeze them. The debugger stops this one after the same
-  // event.
-  const devtools = await other.page.context().newCDPSession(other.page)
-  await devtools.send('Debugger.enable')
-  const freeze = "document.dispatchEvent(new Event('freeze')); debugger; document.dispatchEvent(new Event('resume'))"
-  const resumed = other.page.evaluate(freeze)
-  await has(owner, 2)
+    // Playwright keeps its pages visible, so Chromium won't freeze them. The debugger stops this one after the same
+    // event.
+    const devtools = await other.page.context().newCDPSession(other.page)
+    await devtools.send('Debugger.enable')
+    const freeze = "document.dispatchEvent(new Event('freeze')); debugger; document.dispatchEvent(new Event('resume'))"
+    const resumed = other.page.evaluate(freeze)
+    await has(owner, 2)
 
-  await devtools.send('Debugger.resume')
-  await resumed
-  await has(owner, 1)
-  await owner('send', { count: 1 })
-  await until('both tabs read', async () => (await owner('committed')) === '1,1')
-})
+    await devtools.send('Debugger.resume')
+    await resumed
+    await has(owner, 1)
+    await owner('send', { count: 1 })
+    await until('both tabs read', async () => (await owner('committed')) === '1,1')
+  },
+)
 
-test('a tab commits before it enters the back/forward cache, and reads on when it is back', OPTIONS, async (t) => {
-  const openTab = await start(t, 1)
-  const owner = await openTab()
-  const other = await openTab()
-  const hasHandled = (count) => until(`${count} are handled`, async () => (await other('handled')).length >= count)
-  await owner('send', { count: 3 })
-  await other('consume', { fromBeginning: true, autoCommitInterval: 600_000 })
-  await hasHandled(3)
+test(
+  'a tab commits before it enters the back/forward cache, and reads on when it is back',
+  { ...OPTIONS, tags: ['ci'] },
+  async (t) => {
+    const openTab = await start(t, 1)
+    const owner = await openTab()
+    const other = await openTab()
+    const hasHandled = (count) => until(`${count} are handled`, async () => (await other('handled')).length >= count)
+    await owner('send', { count: 3 })
+    await other('consume', { fromBeginning: true, autoCommitInterval: 600_000 })
+    await hasHandled(3)
 
-  // Playwright turns the cache off, so the page gets the events alone.
-  const dispatch = (type) =>
-    other.page.evaluate((type) => dispatchEvent(new PageTransitionEvent(type, { persisted: true })), type)
-  await dispatch('pagehide')
-  await until('they are committed', async () => (await owner('committed')) === '3')
+    // Playwright turns the cache off, so the page gets the events alone.
+    const dispatch = (type) =>
+      other.page.evaluate((type) => dispatchEvent(new PageTransitionEvent(type, { persisted: true })), type)
+    await dispatch('pagehide')
+    await until('they are committed', async () => (await owner('committed')) === '3')
 
-  await dispatch('pageshow')
-  await owner('send', { count: 1 })
-  await hasHandled(4)
-  assert.deepEqual(await other('handled'), ['0:0', '0:1', '0:2', '0:3'])
-})
+    await dispatch('pageshow')
+    await owner('send', { count: 1 })
+    await hasHandled(4)
+    assert.deepEqual(await other('handled'), ['0:0', '0:1', '0:2', '0:3'])
+  },
+)
 
 for (const concurrency of [1, 100])
   test(

@@ -36,23 +36,30 @@ for (const [name, openBrowser] of Object.entries(BROWSERS))
     })
   })
 
-test('two tabs share a topic, and the second goes on with the queues when the first closes', LIMIT, async (t) => {
-  const site = await startStompSite(t)
-  const browser = await openChromium(t)
-  const call = (page, name, ...args) =>
-    page.evaluate(async ([name, args]) => (await import('/pages/queues/stomp.js'))[name](...args), [name, args])
-  const tabs = [await browser.open(`${site.url}/pages/blank.html`), await browser.open(`${site.url}/pages/blank.html`)]
-  for (const tab of tabs) await call(tab, 'joinChat')
-  for (const [at, tab] of tabs.entries()) await call(tab, 'send', '/topic/chat', `of tab ${at}`)
-  for (const tab of tabs) assert.deepEqual(await call(tab, 'heard', 2), ['of tab 0', 'of tab 1'])
-  // Without heartbeats, only the end of its tab ends a connection.
-  const leaving = await browser.open(`${site.url}/pages/blank.html`)
-  await call(leaving, 'joinChat')
-  await call(leaving, 'send', '/queue/jobs', 'a job')
-  assert.deepEqual(await call(leaving, 'hold', '/queue/jobs'), ['a job'])
-  await leaving.close()
-  assert.deepEqual(await call(tabs[1], 'hold', '/queue/jobs'), ['a job'])
-  await call(tabs[0], 'send', '/queue/orders', 'a lamp')
-  await tabs[0].close()
-  assert.deepEqual(await call(tabs[1], 'takeAfterReconnect', '/queue/orders'), ['a lamp'])
-})
+test(
+  'two tabs share a topic, and the second goes on with the queues when the first closes',
+  { ...LIMIT, tags: ['ci'] },
+  async (t) => {
+    const site = await startStompSite(t)
+    const browser = await openChromium(t)
+    const call = (page, name, ...args) =>
+      page.evaluate(async ([name, args]) => (await import('/pages/queues/stomp.js'))[name](...args), [name, args])
+    const tabs = [
+      await browser.open(`${site.url}/pages/blank.html`),
+      await browser.open(`${site.url}/pages/blank.html`),
+    ]
+    for (const tab of tabs) await call(tab, 'joinChat')
+    for (const [at, tab] of tabs.entries()) await call(tab, 'send', '/topic/chat', `of tab ${at}`)
+    for (const tab of tabs) assert.deepEqual(await call(tab, 'heard', 2), ['of tab 0', 'of tab 1'])
+    // Without heartbeats, only the end of its tab ends a connection.
+    const leaving = await browser.open(`${site.url}/pages/blank.html`)
+    await call(leaving, 'joinChat')
+    await call(leaving, 'send', '/queue/jobs', 'a job')
+    assert.deepEqual(await call(leaving, 'hold', '/queue/jobs'), ['a job'])
+    await leaving.close()
+    assert.deepEqual(await call(tabs[1], 'hold', '/queue/jobs'), ['a job'])
+    await call(tabs[0], 'send', '/queue/orders', 'a lamp')
+    await tabs[0].close()
+    assert.deepEqual(await call(tabs[1], 'takeAfterReconnect', '/queue/orders'), ['a lamp'])
+  },
+)

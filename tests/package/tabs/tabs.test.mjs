@@ -404,44 +404,44 @@ test('a page whose browser has no SharedWorker says why it can not join, or wait
   assert.deepEqual(await second.evaluate('waits'), ['TimeoutError', 'owner'])
 })
 
-test(
-  'four tabs lose no acked record while ten owners are closed, crash or freeze',
-  { timeout: 900_000, tags: ['release'] },
-  async (t) => {
-    const { site, browser, tabs } = await openTabs(t, 4)
-    await createOrders(tabs[0])
-    /** @type {string[][]} */ const loads = []
-    for (let round = 0; round < 10; round++) {
-      const how = ['closed', 'crashed', 'frozen'][round % 3]
-      const at = (await Promise.all(tabs.map(role))).indexOf('owner')
-      const [owner, others] = [tabs[at], tabs.toSpliced(at, 1)]
-      const pid = how === 'closed' ? 0 : await rendererOf(owner)
-      for (const [place, page] of tabs.entries()) await startLoad(page, `${round}-${place}-`)
-      // 5,000 records in each of the four places, at least.
-      await Promise.all(tabs.map((page) => moreAcked(page, 500)))
-      loads.push(await owner.evaluate('load.acked'))
-      const begun = performance.now()
-      const took = () => `${Math.round(performance.now() - begun)} ms`
-      if (how === 'closed') await owner.close()
-      else process.kill(pid, how === 'frozen' ? 'SIGSTOP' : 'SIGKILL')
-      const isReplaced = async () => (await Promise.all(others.map(role))).includes('owner')
-      await until('another tab is the owner', isReplaced, { timeoutMs: 60_000 }).finally(() => {
-        // Only now, because a frozen tab may block the storage of a broker that was writing.
-        if (how === 'frozen') process.kill(pid, 'SIGCONT')
-      })
-      const replaced = took()
-      await Promise.all(others.map((page) => moreAcked(page, 10)))
-      t.diagnostic(`${how}: a new owner after ${replaced}, acks in all tabs after ${took()}`)
-      for (const { acked, failed } of await Promise.all((how === 'frozen' ? tabs : others).map(endLoad))) {
-        assert.deepEqual(failed, [])
-        loads.push(acked)
+for (const owners of [3, 10])
+  test(
+    `four tabs lose no acked record while ${owners} owners are closed, crash or freeze`,
+    { timeout: 900_000, tags: owners > 3 ? ['release'] : [] },
+    async (t) => {
+      const { site, browser, tabs } = await openTabs(t, 4)
+      await createOrders(tabs[0])
+      /** @type {string[][]} */ const loads = []
+      for (let round = 0; round < owners; round++) {
+        const how = ['closed', 'crashed', 'frozen'][round % 3]
+        const at = (await Promise.all(tabs.map(role))).indexOf('owner')
+        const [owner, others] = [tabs[at], tabs.toSpliced(at, 1)]
+        const pid = how === 'closed' ? 0 : await rendererOf(owner)
+        for (const [place, page] of tabs.entries()) await startLoad(page, `${round}-${place}-`)
+        await Promise.all(tabs.map((page) => moreAcked(page, 500)))
+        loads.push(await owner.evaluate('load.acked'))
+        const begun = performance.now()
+        const took = () => `${Math.round(performance.now() - begun)} ms`
+        if (how === 'closed') await owner.close()
+        else process.kill(pid, how === 'frozen' ? 'SIGSTOP' : 'SIGKILL')
+        const isReplaced = async () => (await Promise.all(others.map(role))).includes('owner')
+        await until('another tab is the owner', isReplaced, { timeoutMs: 60_000 }).finally(() => {
+          // Only now, because a frozen tab may block the storage of a broker that was writing.
+          if (how === 'frozen') process.kill(pid, 'SIGCONT')
+        })
+        const replaced = took()
+        await Promise.all(others.map((page) => moreAcked(page, 10)))
+        t.diagnostic(`${how}: a new owner after ${replaced}, acks in all tabs after ${took()}`)
+        for (const { acked, failed } of await Promise.all((how === 'frozen' ? tabs : others).map(endLoad))) {
+          assert.deepEqual(failed, [])
+          loads.push(acked)
+        }
+        if (how === 'frozen') continue
+        tabs[at] = await browser.open(`${site.url}/pages/blank.html`)
+        assert.equal(await openIn(tabs[at]), 'joined')
       }
-      if (how === 'frozen') continue
-      tabs[at] = await browser.open(`${site.url}/pages/blank.html`)
-      assert.equal(await openIn(tabs[at]), 'joined')
-    }
-    const records = await readAll(tabs[0])
-    t.diagnostic(`${records.length} records`)
-    checkRecords(records, loads.flat())
-  },
-)
+      const records = await readAll(tabs[0])
+      t.diagnostic(`${records.length} records`)
+      checkRecords(records, loads.flat())
+    },
+  )

@@ -117,7 +117,7 @@ for (const [title, { services, flags = [], admits, outside, local, warns }] of O
   for (const host of process.platform === 'linux' ? [undefined, OUTSIDE] : [undefined])
     test(
       `each port admits only its own users: ${title}, ${host ? 'with' : 'without'} --host`,
-      { tags: host && /password|SASL|JAAS|unreadable$/.test(title) ? [] : ['more'] },
+      { tags: host ? [] : ['more'] },
       async (t) => {
         const folder = folderWith(t, { 'compose.yml': { services }, ...FILES })
         const given = [
