@@ -71,6 +71,7 @@ test("a table's topic", { timeout: 180_000 }, async (t) => {
     await create('vanishing', COMPACT)
     const consumers = Object.getPrototypeOf(withoutEvents.consumer({ topic: 'vanishing' }))
     const { run } = consumers
+    /** @this {object} */
     async function runAfterDeletion(options) {
       await admin.deleteTopics({ topics: ['vanishing'] })
       return run.call(this, options)
@@ -80,6 +81,7 @@ test("a table's topic", { timeout: 180_000 }, async (t) => {
     await tableOf(t, 'vanishing', withoutEvents).ready
     // A table that waits until its consumer gives up would warn.
     assert.deepEqual([mock.callCount(), logged], [1, []])
+    assert.ok(!(await admin.listTopics()).includes('vanishing'))
   })
 
   await t.test('may be replaced just before a put', async (t) => {
