@@ -110,7 +110,7 @@ test("the consumer of the package's README gets its record", LIMIT, async (t) =>
 })
 
 for (const path of ['README.md', SYNC])
-  test(`the list of ${path} shows its rows, and sends the user's changes`, LIMIT, async (t) => {
+  test(`the list of ${path} shows its rows, and sends the user's changes`, { ...LIMIT, tags: ['ci'] }, async (t) => {
     const server = `const sent = []
       const fetch = async (url, { body }) => (sent.push(...JSON.parse(body)), new Response(null, { status: 204 }))\n`
     const report = `console.log(JSON.stringify(sent.map(({ key, value }) => [key, value]).sort()))\n`
