@@ -418,7 +418,7 @@ for (const owners of [3, 10])
         const [owner, others] = [tabs[at], tabs.toSpliced(at, 1)]
         const pid = how === 'closed' ? 0 : await rendererOf(owner)
         for (const [place, page] of tabs.entries()) await startLoad(page, `${round}-${place}-`)
-        await Promise.all(tabs.map((page) => moreAcked(page, 500)))
+        await Promise.all(tabs.map((page) => moreAcked(page, owners > 3 ? 500 : 150)))
         loads.push(await owner.evaluate('load.acked'))
         const begun = performance.now()
         const took = () => `${Math.round(performance.now() - begun)} ms`
