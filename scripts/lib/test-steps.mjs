@@ -209,9 +209,13 @@ export const TIERS = {
   /** `npm test` */
   async quick({ run, beside }) {
     const browser = beside('browser')
-    if (PROFILE === 'release') beside('native-clippy')
-    const isBuilt = await run(PROFILE === 'release' ? 'build' : 'build-quick')
-    beside('wasm', (await browser) && isBuilt)
+    const isRelease = PROFILE === 'release'
+    if (isRelease) beside('native-clippy')
+    const isBuilt = await run(isRelease ? 'build' : 'build-quick')
+    const canRunWasm = (await browser) && isBuilt
+    // Behind the native tests, these would end last and leave a processor idle.
+    if (isRelease) await run('wasm', canRunWasm)
+    else beside('wasm', canRunWasm)
     await run('tests', isBuilt)
   },
   /** `npm run check` */
