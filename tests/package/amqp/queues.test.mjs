@@ -143,26 +143,30 @@ test('a server without brokers is not ready in time, and says so', async (t) => 
   assert.equal((await opening).state, 'running')
 })
 
-test('a server that runs out of memory starts again with its durable messages, but not for ever', async (t) => {
-  const { queues } = await openShop(t, ONE_BROKER, { wasmUrl: await wasmWithMemory(t, 12 << 20) })
-  const reasons = []
-  queues.on('state', ({ reason }) => reason && reasons.push(reason))
-  await publish(await channelOf(t, queues), 'orders', ['kept'])
-  while (queues.state !== 'failed') {
-    const channel = await channelOf(t, queues)
-    await channel.assertQueue('scratch', { durable: false })
-    await assert.rejects(publish(channel, 'scratch', Array(16).fill('x'.repeat(1 << 20))), CHANNEL_CLOSED)
-    await until(
-      'it runs or has failed',
-      async () => (await queues.api('GET', '/api/vhosts')).status === 200 || queues.state === 'failed',
-    )
-  }
-  assert.equal(reasons.length, 6)
-  assert.match(reasons[0], /^it has crashed: it has run out of memory at \d+ MB$/)
-  assert.match(queues.reason, /^it has ended 6 times within 60 s/)
-  await queues.start()
-  assert.deepEqual(await counts(queues), { orders: 1 })
-})
+test(
+  'a server that runs out of memory starts again with its durable messages, but not for ever',
+  { tags: ['more'] },
+  async (t) => {
+    const { queues } = await openShop(t, ONE_BROKER, { wasmUrl: await wasmWithMemory(t, 12 << 20) })
+    const reasons = []
+    queues.on('state', ({ reason }) => reason && reasons.push(reason))
+    await publish(await channelOf(t, queues), 'orders', ['kept'])
+    while (queues.state !== 'failed') {
+      const channel = await channelOf(t, queues)
+      await channel.assertQueue('scratch', { durable: false })
+      await assert.rejects(publish(channel, 'scratch', Array(16).fill('x'.repeat(1 << 20))), CHANNEL_CLOSED)
+      await until(
+        'it runs or has failed',
+        async () => (await queues.api('GET', '/api/vhosts')).status === 200 || queues.state === 'failed',
+      )
+    }
+    assert.equal(reasons.length, 6)
+    assert.match(reasons[0], /^it has crashed: it has run out of memory at \d+ MB$/)
+    assert.match(queues.reason, /^it has ended 6 times within 60 s/)
+    await queues.start()
+    assert.deepEqual(await counts(queues), { orders: 1 })
+  },
+)
 
 test('the trace shows that the management API returns a message which it has shown', async (t) => {
   const { queues } = await openShop(t)

@@ -188,7 +188,7 @@ test(
   },
 )
 
-test('the page says on its timeline what was damaged', { timeout: 120_000 }, async (t) => {
+test('the page says on its timeline what was damaged', { tags: ['more'], timeout: 120_000 }, async (t) => {
   const { site, page } = await start(t)
   await page.evaluate(async () => {
     const { tools } = /** @type {any} */ (globalThis)

@@ -138,7 +138,7 @@ test('a large segment is read in pieces, without its aborted records, and a grou
   assert.deepEqual((await contentsOf(to)).groups.readers, ['orders-0 6'])
 })
 
-test('the snapshots of all releases and a salvaged one arrive as restore makes them', { tags: ['ci'] }, async (t) => {
+test('the snapshots of all releases and a salvaged one arrive as restore makes them', async (t) => {
   const dataDir = scratch(t)
   await (await shop(t, { dataDir })).close()
   const released = ['6da9f85', 'd79f899', '3576a2af'].map((name) =>
