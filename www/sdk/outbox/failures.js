@@ -112,11 +112,14 @@ export class Failures {
   async #readLetters() {
     const { deadLetterTopic, log } = this.#parts
     const { topicId } = this.#letters
-    const count = this.failed.length + this.retrying.length
+    const { failed, retrying } = this
     try {
       await this.#letters.refresh()
     } finally {
-      if (count > 0 && topicId !== this.#letters.topicId) {
+      const gone = topicId === this.#letters.topicId ? [] : [...failed, ...retrying]
+      // A letter may have been cancelled or accepted during the read.
+      const count = gone.filter((letter) => this.#stateOf(letter) !== 'settled').length
+      if (count > 0) {
         this.lastLoss = { topicId: this.topicId }
         log.warn(`Topic '${deadLetterTopic}' was deleted with records that the server has not accepted`, { count })
       }
