@@ -148,6 +148,44 @@ test('a deleted dead-letter topic fails one flush, unless its records were settl
   assert.equal(warnings(/'dlq.orders' was deleted/).length, 1)
 })
 
+test('a letter that is cancelled during a read is not lost with its topic', async (t) => {
+  const { kafka, admin, server, start, write } = await setUp(t)
+  server.answer = () => 422
+  const outbox = await start()
+  await write('a')
+  await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+  const [{ id }] = await outbox.failed()
+
+  // The read begins just before the decision is stored, and asks for the topic only after its deletion.
+  const [producers, admins] = [kafka.producer(), admin].map(Object.getPrototypeOf)
+  const { send } = producers
+  const { describeTopics } = admins
+  const asked = Promise.withResolvers()
+  const deleted = Promise.withResolvers()
+  let reading
+  /** @this {object} */
+  async function describeLater(request) {
+    if (reading && request.topics.includes(outbox.deadLetterTopic)) {
+      asked.resolve(null)
+      await deleted.promise
+    }
+    return describeTopics.call(this, request)
+  }
+  /** @this {object} */
+  async function sendDuringRead(request) {
+    reading ??= outbox.failed()
+    await asked.promise
+    return send.call(this, request)
+  }
+  t.mock.method(admins, 'describeTopics', describeLater)
+  t.mock.method(producers, 'send', sendDuringRead)
+  await outbox.cancel(id)
+  await admin.deleteTopics({ topics: [outbox.deadLetterTopic] })
+  deleted.resolve(null)
+  await reading
+  await outbox.flush()
+})
+
 test("what was deleted before an outbox's first start, or by a reset before its start, is no loss", async (t) => {
   const { cluster, kafka, start, write, deleteTo, warnings } = await setUp(t)
   await write('a', 'b')
