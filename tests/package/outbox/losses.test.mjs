@@ -148,6 +148,18 @@ test('a deleted dead-letter topic fails one flush, unless its records were settl
   assert.equal(warnings(/'dlq.orders' was deleted/).length, 1)
 })
 
+test('a letter that another outbox has cancelled is not lost with its topic', async (t) => {
+  const { admin, server, start, write } = await setUp(t)
+  server.answer = () => 422
+  const outbox = await start()
+  const other = await start()
+  await write('a')
+  await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+  await other.cancel((await other.failed())[0].id)
+  await admin.deleteTopics({ topics: [outbox.deadLetterTopic] })
+  await outbox.flush()
+})
+
 test('a letter that is cancelled during a read is not lost with its topic', async (t) => {
   const { kafka, admin, server, start, write } = await setUp(t)
   server.answer = () => 422

@@ -110,20 +110,26 @@ export class Failures {
   }
 
   async #readLetters() {
-    const { deadLetterTopic, log } = this.#parts
     const { topicId } = this.#letters
     const { failed, retrying } = this
     try {
       await this.#letters.refresh()
     } finally {
-      const gone = topicId === this.#letters.topicId ? [] : [...failed, ...retrying]
-      // A letter may have been cancelled or accepted during the read.
-      const count = gone.filter((letter) => this.#stateOf(letter) !== 'settled').length
-      if (count > 0) {
-        this.lastLoss = { topicId: this.topicId }
-        log.warn(`Topic '${deadLetterTopic}' was deleted with records that the server has not accepted`, { count })
-      }
+      if (topicId !== this.#letters.topicId) await this.#reportLoss([...failed, ...retrying])
     }
+  }
+
+  /** @param {Letter[]} gone the letters that were open at the last read of their deleted topic */
+  async #reportLoss(gone) {
+    if (gone.length === 0) return
+    const { deadLetterTopic, log } = this.#parts
+    const { topicId } = this
+    // Any tab may have settled them since. If that can't be read, they count as lost.
+    await this.decisions.refresh().catch(() => {})
+    const count = gone.filter((letter) => this.#stateOf(letter) !== 'settled').length
+    if (count === 0) return
+    this.lastLoss = { topicId }
+    log.warn(`Topic '${deadLetterTopic}' was deleted with records that the server has not accepted`, { count })
   }
 
   /**
