@@ -50,6 +50,8 @@ export const JOURNAL_TOPIC = '__queues'
 export const SCHEMAS_TOPIC = '_schemas'
 /** An outbox passes over the records in which this header has the value `false`. */
 export const UPSTREAM_HEADER = '__upstream'
+/** The journal of the changes that outboxes have yet to deliver for tables: see docs/dev/sync.md. */
+export const CHANGES_TOPIC = '__changes'
 /** The property of a cluster through which tabmq/amqp uses it: see tabs/queue-link.js. */
 export const QUEUE_LINK = Symbol.for('tabmq.queueLink')
 /** The property of queues, and of a lent client, through which tabmq/jobs uses them. */
@@ -80,7 +82,7 @@ export const BROKERS_TOPICS = ['__cluster_metadata', '__consumer_offsets', '__tr
 
 /** The topic config with which a table keeps an outbox from deleting its rows. Only tabmq's brokers know it. */
 export const TABLE_MARK = 'internal.table'
-/** The topic config with which an outbox holds back compaction. Only tabmq's brokers know it. */
+/** The topic config with which an outbox of 0.9.0 has held back compaction. Only tabmq's brokers know it. */
 export const COMPACTION_LIMIT = 'internal.compaction.limit'
 /** The group in which the outbox of a topic commits. @param {string} topic */
 export const outboxGroupOf = (topic) => `upstream.${topic}`

@@ -32,6 +32,7 @@ export {
   AclPermissionTypes,
   AclResourceTypes,
   BROKERS_TOPICS,
+  CHANGES_TOPIC,
   CompressionTypes,
   ConfigResourceTypes,
   ConfigSource,

@@ -33,6 +33,7 @@ export {
   watchRebalances,
   withPromptCommits,
 } from './consumer/index.js'
+export { openReplicas } from './table/index.js'
 export { BatchReader, decodeBatches, inspectBatch } from './batches.js'
 export { Kafka } from './kafka.js'
 export { clientOf, lend } from './worker-client.js'

@@ -1,8 +1,6 @@
 // Waits until the server has the records that were stored before a call. It reads only what is stored, so it works
 // the same in every tab.
-import { KafkaJSNonRetriableError, KafkaJSTimeout, coded } from '../base/index.js'
-import { asking } from '../platform/index.js'
-import { after } from './timer.js'
+import { refused, topicDeleted } from './errors.js'
 
 /**
  * What a flush needs of its outbox.
@@ -13,39 +11,14 @@ import { after } from './timer.js'
  * @property {import('./failures.js').Failures} failures
  * @property {import('./losses.js').Losses} losses
  * @property {import('./retention-guard.js').RetentionGuard} retentionGuard
- * @property {AbortSignal} stopped
  * @property {() => void} wake ends the pauses of the tab that sends
  */
 
 /**
  * @param {Parts} parts
- * @param {{ timeout: number | undefined, signal: AbortSignal | undefined }} options
- */
-export async function flush(parts, { timeout, signal }) {
-  const ending = new AbortController()
-  const late = () => {
-    const reason = coded('outboxLate', "The server did not have all records of '{topic}' within {ms} ms", {
-      topic: parts.topic,
-      ms: timeout,
-    })
-    ending.abort(new KafkaJSTimeout(reason))
-  }
-  parts.stopped.throwIfAborted()
-  parts.stopped.addEventListener('abort', () => ending.abort(parts.stopped.reason), { signal: ending.signal })
-  const cancelTimer = timeout === undefined ? undefined : after(timeout, late)
-  try {
-    await asking(() => asking(() => untilDelivered(parts, ending.signal), ending.signal), signal)
-  } finally {
-    cancelTimer?.()
-    ending.abort()
-  }
-}
-
-/**
- * @param {Parts} parts
  * @param {AbortSignal} ended
  */
-async function untilDelivered(parts, ended) {
+export async function untilDelivered(parts, ended) {
   const { told } = parts.losses
   await Promise.allSettled(parts.counter.pendingWrites)
   const { topicId, ranges } = await parts.reader.extentOf(parts.topic)
@@ -58,16 +31,11 @@ async function untilDelivered(parts, ended) {
     parts.counter.watchCounts((countedId) => {
       const outcome = topicId && countedId === topicId ? outcomeOf(parts, topicId, ends) : topicDeleted(parts.topic)
       if (outcome === true) resolve(undefined)
-      else if (outcome) reject(new KafkaJSNonRetriableError(outcome))
+      else if (outcome) reject(outcome)
     }, ended)
   })
-  if (await parts.losses.report(told, { topicId, ranges }, ended))
-    throw new KafkaJSNonRetriableError(topicDeleted(parts.topic))
+  if (await parts.losses.report(told, { topicId, ranges }, ended)) throw topicDeleted(parts.topic)
 }
-
-/** @param {string} topic */
-const topicDeleted = (topic) =>
-  coded('outboxTopicDeleted', "Records of topic '{topic}' were deleted, which the server may lack", { topic })
 
 /**
  * Whether the server has the records, or why it won't get them.
@@ -85,10 +53,7 @@ function outcomeOf({ counter, failures }, topicId, ends) {
     ends.set(successor.partition, Math.max(ends.get(successor.partition) ?? 0, successor.offset + 1))
   }
 
-  const refused = failures.failed.find(isEarlier)
-  if (refused)
-    return coded('outboxRefused', 'The server has not accepted record {id}. See failed(), and retry or cancel it', {
-      id: failures.idPrefix + refused.name,
-    })
+  const failed = failures.failed.find(isEarlier)
+  if (failed) return refused(failures.idPrefix + failed.name)
   return !failures.retrying.some(isEarlier) && [...ends].every(([partition, end]) => counter.isDoneTo(partition, end))
 }

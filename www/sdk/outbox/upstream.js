@@ -1,71 +1,73 @@
-// An outbox: delivers the records of a topic to a server by calling the program's `send` function.
-// docs/browser/outbox.md says what it promises.
-//
-// All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions
-// (outbox/only-one.js). It reads the records into one `Undelivered` for each partition, sends them key by key, and
-// commits after each result. Every tab counts the waiting and the failed records from what is stored.
-import {
-  KafkaJSNonRetriableError,
-  NewerStateError,
-  TabmqOptionError,
-  abortSignal,
-  check,
-  coded,
-  outboxGroupOf,
-  whole,
-} from '../base/index.js'
+// The object that `cluster.upstream` returns. It has the state that all tabs show, and passes the work to an engine:
+// record-outbox.js for a topic of records, or tables/ for tables.
+import { NewerStateError, TabmqOptionError, abortSignal, check, whole } from '../base/index.js'
 import { Store } from '../delivery/index.js'
+import { hasRows, openReplicas, topicConfigs, unlessUnknown } from '../kafka/index.js'
 import { asking, closingForMany, isPersisted, persist } from '../platform/index.js'
-import { Cleaner } from './cleaner.js'
-import { Counter } from './counter.js'
-import { shareError } from './error-channel.js'
-import { Failures } from './failures.js'
-import { flush } from './flush.js'
-import { Hold } from './hold.js'
-import { LogReader } from './log-reader.js'
-import { Losses } from './losses.js'
-import { RetentionGuard, againWhileMissing } from './retention-guard.js'
-import { onlyOne } from './only-one.js'
+import { errorOf, late, plainError, stopped } from './errors.js'
+import { newestTab } from './newest-tab.js'
 import { checkOptions } from './options.js'
-import { Partitions } from './partitions.js'
-import { commitsOf } from './progress.js'
-import { queueResends } from './resends.js'
-import { Sender } from './sender.js'
+import { RecordOutbox } from './record-outbox.js'
 import { serial } from './serial.js'
-import { connectTabs, onReturn } from './waking.js'
+import { TableOutbox } from './tables/index.js'
+import { connectTabs, isVisible, onReturn } from './tabs.js'
+import { after } from './timer.js'
+
+/** @import { FailedRecord, Upstream as Api, UpstreamError, UpstreamState as State } from '../index.js' */
+/** @import { Message, WakeReason } from './tabs.js' */
 
 const FLUSH = { timeout: whole(1, Number.MAX_SAFE_INTEGER), signal: abortSignal }
 const LIST = { limit: whole(0, Number.MAX_SAFE_INTEGER) }
 
 /**
- * @typedef {import('../index.js').Upstream} Api what each call takes and gives is declared there
- * @typedef {import('../index.js').UpstreamState} State
+ * @typedef {object} Engine
+ * @property {() => Promise<void>} start resolves when this tab sends, or waits to take the place of the one that does
+ * @property {(reason: WakeReason) => void} wake
+ * @property {(ended: AbortSignal) => Promise<void>} flush
+ * @property {(limit: number | undefined) => Promise<FailedRecord[]>} failed
+ * @property {(id: string, action: 'retry' | 'cancel') => Promise<boolean>} decide
+ * @property {() => void} abandon ends the running requests, and stores nothing more
+ * @property {() => Promise<void>} stop follows the abort of the host's signal
  */
 
-/** The outbox that `cluster.upstream` starts. */
+/**
+ * What an engine gets. Once its signal is aborted, it can change the counts, but not `isActive` or `error`.
+ * @typedef {object} Host
+ * @property {import('./options.js').Options} options
+ * @property {import('../kafka/kafka.js').Kafka} kafka
+ * @property {import('../kafka/admin/admin.js').Admin} admin
+ * @property {import('../kafka/common/logger.js').Logger} log
+ * @property {import('../index.js').PartitionAssigner} assigner
+ * @property {string} clusterId
+ * @property {AbortSignal} closed stands for the cluster
+ * @property {NonNullable<import('../kafka/kafka.js').Shared['watch']>} watch
+ * @property {AbortSignal} signal aborted when the engine is to stop
+ * @property {() => State} state
+ * @property {(changes: Partial<State>, isNews?: boolean) => void} publish isNews: also if no field changes
+ * @property {(count: 'delivered' | 'deadLetters', records: number) => void} count
+ * @property {(error: UpstreamError | null) => void} showError in every tab
+ * @property {(what: string, error: Error) => void} report a failure that may be temporary
+ * @property {(error: Error) => void} crash
+ * @property {() => void} wakeSender ends the pauses of the tab that sends
+ * @property {() => void} foundTable replaces an engine for records, whose topic has turned out to be a table's
+ */
+
+/** @typedef {{ engine: Engine, ending: AbortController, started: Promise<void> }} Running */
+
+/** @implements {Api} */
 export class Upstream {
   #options
-  #log
+  #cluster
+  #kafka
   #admin
-  #producer
-  #consumer
-  #reader
-  #group
-  #retentionGuard
-  #cleaner
-  #failures
-  #counter
-  #losses
-  #partitions
-  #sender
-  #isStored
-  #memberId = ''
+  #log
+  #assigner = newestTab()
+  #clusterId = ''
   #stopping = closingForMany()
-  #hold = new Hold(() => this.#holdChanged(), this.#stopping.signal)
-  /** True once an error has stopped this outbox. */
-  #hasCrashed = false
+  /** @type {Running | undefined} */
+  #running
   /** @type {ReturnType<typeof connectTabs>} */
-  #askOtherTabs = () => {}
+  #tellOtherTabs = () => {}
   #store = new Store(
     /** @type {State} */ ({
       isActive: false,
@@ -84,69 +86,25 @@ export class Upstream {
 
   /**
    * @param {(logging: object) => import('../kafka/kafka.js').Kafka} openKafka
-   * @param {{ closed: AbortSignal, watch: import('./counter.js').Parts['watch'], isStored: boolean }} cluster
-   *   isStored: its records are in this browser's storage
+   * @param {Pick<Host, 'closed' | 'watch'> & { isStored: boolean }} cluster isStored: in this browser's storage
    * @param {unknown} given
    */
-  constructor(openKafka, { closed, watch, isStored }, given) {
-    const options = (this.#options = checkOptions(given))
-    const { topic, deadLetterTopic, logLevel, logCreator } = options
-    const kafka = openKafka({ logLevel, logCreator })
-    const { signal } = this.#stopping
-    const log = (this.#log = kafka.logger().namespace('Upstream'))
-    const admin = (this.#admin = kafka.admin())
-    const reader = (this.#reader = new LogReader(kafka, admin))
-    const common = { admin, reader, topic, deadLetterTopic, closed, watch, signal, log, hold: this.#hold }
+  constructor(openKafka, cluster, given) {
+    const { topic, topics, deadLetterTopic, logLevel, logCreator } = (this.#options = checkOptions(given))
+    this.#cluster = cluster
+    this.#kafka = openKafka({ logLevel, logCreator })
+    this.#log = this.#kafka.logger().namespace('Upstream')
+    this.#admin = this.#kafka.admin()
+    this.topic = topic
+    this.topics = Object.freeze([...topics])
+    this.deadLetterTopic = deadLetterTopic
 
-    this.#isStored = isStored
-    this.#group = outboxGroupOf(topic)
-    this.#producer = kafka.producer()
-    this.#consumer = kafka.consumer({ groupId: this.#group, partitionAssigners: [onlyOne] })
-    this.#retentionGuard = new RetentionGuard(admin)
-    this.#cleaner = new Cleaner(common)
-    this.#failures = new Failures({
-      ...common,
-      producer: this.#producer,
-      retentionGuard: this.#retentionGuard,
-      group: this.#group,
-      changed: () => this.#onChange(),
-    })
-    this.#counter = new Counter({
-      ...common,
-      failures: this.#failures,
-      counted: () => this.#onCounted(),
-      written: (waiting) => waiting > this.getSnapshot().waiting && this.#store.set({ waiting }),
-      failed: (error) => this.#reportError('The records were not counted', error),
-    })
-    this.#losses = new Losses({ ...common, counter: this.#counter, failures: this.#failures })
-    this.#partitions = new Partitions({
-      ...common,
-      consumer: this.#consumer,
-      keeping: this.#retentionGuard,
-      cleaner: this.#cleaner,
-      failures: this.#failures,
-      committed: () => this.#counter.recountSoon(),
-      changed: () => this.#onChange(),
-      failed: (error, what = 'It is not known yet where to go on') => this.#reportError(what, error),
-    })
-    this.#sender = new Sender({
-      ...common,
-      options,
-      partitions: this.#partitions,
-      failures: this.#failures,
-      changed: () => this.#publishCounts(),
-      counted: (count, records) => this.#store.set({ [count]: this.getSnapshot()[count] + records }),
-      showError: (error) => this.#hasCrashed || this.#store.set({ error }),
-      crash: (error) => this.#crash(error),
-    })
     // The running requests end too, because another tab sends their records and the later ones.
     const close = () => {
-      this.#end(closed.reason)
-      this.#partitions.assigned([])
+      this.#end(cluster.closed.reason)
+      this.#running?.engine.abandon()
     }
-    closed.addEventListener('abort', close, { signal })
-    this.topic = topic
-    this.deadLetterTopic = deadLetterTopic
+    cluster.closed.addEventListener('abort', close, { signal: this.#stopping.signal })
   }
 
   /** Resolves when this tab sends, or waits to take the place of the one that does. */
@@ -167,103 +125,138 @@ export class Upstream {
   }
 
   async #start() {
-    const { topic, deadLetterTopic } = this.#options
-    const { events } = this.#consumer
-    await againWhileMissing(async () => {
-      // Reading the commits fails if a newer tabmq has written them, so it comes before any change.
-      const commits = await commitsOf(this.#admin, topic)
-      await this.#failures.checkLetterTopic(commits)
-      const topicId = await this.#retentionGuard.records(topic)
-      // The lack of commits ends the retries of a deleted topic (decisions.js), and the next step makes some.
-      if (commits.size === 0) await this.#failures.refresh()
-      await this.#losses.begin(topicId, commits)
-    })
-    // The dead-letter topic is created before its first record, so that people can watch it.
-    await this.#retentionGuard.letters(deadLetterTopic, topic)
+    const { topic, topics, isForTables, pull, pullInterval } = this.#options
+    const { signal } = this.#stopping
+    const [{ clusterId }, configs] = await Promise.all([
+      this.#admin.describeCluster(),
+      isForTables ? undefined : topicConfigs(this.#admin, topic).catch(unlessUnknown),
+    ])
+    signal.throwIfAborted()
+    this.#clusterId = clusterId
 
-    const { clusterId } = await this.#admin.describeCluster()
-    this.#failures.idPrefix = `${clusterId}.`
+    const replicas = openReplicas(this.#cluster.closed)
+    const isTable = isForTables || (configs && hasRows(configs)) || replicas.of(topic).length > 0
+    this.#run(isTable ? TableOutbox : RecordOutbox)
+    replicas.watch((opened) => opened.topic === topic && this.#foundTable(), signal)
 
-    this.#consumer.on(events.GROUP_JOIN, ({ payload }) => {
-      const partitions = payload.memberAssignment[topic] ?? []
-      this.#memberId = payload.memberId
-      this.#partitions.assigned(partitions)
-      this.#store.set({ isActive: partitions.length > 0 && !this.#stopping.signal.aborted })
-    })
-    this.#consumer.on(events.REBALANCING, () => this.#partitions.ready.clear())
-    this.#consumer.on(events.CRASH, ({ payload: { error, restart } }) =>
-      restart || this.#stopping.signal.aborted ? this.#store.set({ error }) : this.#crash(error),
-    )
-    await this.#consumer.subscribe({ topic, fromBeginning: true })
-    if (this.#stopping.signal.aborted) return
+    this.#tellOtherTabs = connectTabs({ clusterId, topics }, (message) => this.#heard(message), signal)
+    this.#tellOtherTabs({ asksForError: true })
+    onReturn(() => this.#wakeAll('return'), signal)
+    if (pull) {
+      const polls = setInterval(() => isVisible() && this.#wakeAll('poll'), pullInterval)
+      signal.addEventListener('abort', () => clearInterval(polls))
+    }
 
-    onReturn(() => this.#sender.wake(), this.#stopping.signal)
-    this.#askOtherTabs = connectTabs(`${clusterId} ${topic}`, (request) => this.#heard(request), this.#stopping.signal)
-    shareError(() => {
-      const { isActive, error, failing } = this.getSnapshot()
-      const current = error ?? (failing > 0 ? this.#sender.lastError : undefined)
-      return { memberId: this.#memberId, message: isActive ? current?.message : undefined }
-    }, this.#stopping.signal)
     // Not awaited: the browser may ask the user, who need not answer.
     if (this.#options.persist) this.#updatePersisted(persist)
-    await Promise.all([
-      this.#updatePersisted(isPersisted),
-      this.#counter.start(),
-      this.#consumer.run({
-        autoCommit: false,
-        eachBatchAutoResolve: false,
-        eachBatch: (batch) => this.#partitions.read(batch),
-      }),
-    ])
+    await Promise.all([this.#checkPersisted(), this.#ask(async () => {})])
   }
+
+  /**
+   * Starts an engine, after the present one has stopped.
+   * @param {new (host: Host) => Engine} Kind
+   */
+  #run(Kind) {
+    const last = this.#running
+    const ending = closingForMany()
+    const engine = new Kind(this.#hostOf(ending.signal))
+    const start = async () => {
+      last?.ending.abort()
+      await last?.engine.stop()
+      ending.signal.throwIfAborted()
+      await engine.start()
+    }
+    this.#running = { engine, ending, started: start() }
+  }
+
+  #foundTable() {
+    if (this.#stopping.signal.aborted || !(this.#running?.engine instanceof RecordOutbox)) return
+    this.#running.started.catch(() => {})
+    this.#run(TableOutbox)
+    this.#running.started.catch((error) => this.#crash(error))
+  }
+
+  /**
+   * Calls the engine, or the one that replaces it meanwhile.
+   * @template T
+   * @param {(engine: Engine, ended: AbortSignal) => Promise<T>} call
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<T>}
+   */
+  async #ask(call, signal) {
+    const { engine, ending, started } = /** @type {Running} */ (this.#running)
+    const ended = closingForMany()
+    try {
+      const work = () => started.then(() => call(engine, ended.signal))
+      return await asking(() => asking(work, ending.signal), signal)
+    } catch (error) {
+      if (this.#running?.engine === engine || signal?.aborted) throw error
+      return this.#ask(call, signal)
+    } finally {
+      ended.abort()
+    }
+  }
+
+  /**
+   * @param {AbortSignal} signal
+   * @returns {Host}
+   */
+  #hostOf(signal) {
+    return {
+      ...this.#cluster,
+      options: this.#options,
+      kafka: this.#kafka,
+      admin: this.#admin,
+      log: this.#log,
+      assigner: this.#assigner,
+      clusterId: this.#clusterId,
+      signal,
+      state: this.getSnapshot,
+      publish: (changes, isNews) => this.#publish(signal.aborted ? { ...changes, isActive: false } : changes, isNews),
+      count: (count, records) => this.#store.set({ [count]: this.getSnapshot()[count] + records }),
+      showError: (error) => signal.aborted || this.#showError(error),
+      report: (what, error) => signal.aborted || this.#report(what, error),
+      crash: (error) => signal.aborted || this.#crash(error),
+      wakeSender: () => this.#wakeAll('flush'),
+      foundTable: () => this.#foundTable(),
+    }
+  }
+
+  /** @type {Host['publish']} */
+  #publish(changes, isNews = false) {
+    const published = this.getSnapshot()
+    if (!isNews && Object.entries(changes).every(([name, value]) => value === Reflect.get(published, name))) return
+    this.#store.set(changes)
+    this.#checkPersisted()
+  }
+
+  /** @param {UpstreamError | null} error */
+  #showError(error) {
+    if (error === this.getSnapshot().error) return
+    this.#store.set({ error })
+    this.#shareError()
+  }
+
+  #shareError() {
+    const { error } = this.getSnapshot()
+    this.#tellOtherTabs({ error: error && plainError(error) })
+  }
+
+  #checkPersisted = serial(() => this.#updatePersisted(isPersisted))
 
   /** @param {() => Promise<boolean>} ask */
   async #updatePersisted(ask) {
-    if (this.#isStored && !this.getSnapshot().persisted && (await ask())) this.#store.set({ persisted: true })
+    if (this.#cluster.isStored && !this.getSnapshot().persisted && (await ask())) this.#store.set({ persisted: true })
   }
-
-  #onCounted() {
-    this.#hold.restore(this.#counter.holds)
-    this.#publishCounts()
-    this.#updatePersisted(isPersisted)
-    for (const undelivered of this.#partitions.ready) {
-      const logStart = this.#counter.countOf(undelivered)?.logStart
-      // A deletion also ends the requests that are running, and frees the memory of those that pause.
-      if (undelivered.firstQueued < (logStart ?? Infinity)) this.#partitions.confirm(undelivered)
-      this.#partitions.noteStart(undelivered, logStart ?? 0)
-      undelivered.skipTo(this.#counter.idleEnd(undelivered))
-      this.#partitions.save(undelivered)
-    }
-    if (this.#partitions.ready.size > 0) this.#deleteSettled()
-  }
-
-  #deleteSettled = serial(() =>
-    this.#failures
-      .deleteSettled(this.#counter.hasPassed)
-      .catch((error) => this.#reportError('The settled dead letters were not deleted', error)),
-  )
-
-  #onChange() {
-    this.#sender.schedule()
-    if (this.#failures.retrying.length > 0) this.#queueResends()
-  }
-
-  #queueResends = serial(() =>
-    queueResends(this.#failures, this.#partitions)
-      .catch((error) => this.#reportError('The dead letters were not read', error))
-      .then(this.#sender.schedule),
-  )
 
   /**
-   * Logs a failure that may be temporary. If the stored state is that of a newer tabmq or of other options, this
-   * outbox stops.
-   * @param {string} what
-   * @param {Error} error
+   * If the stored state is that of a newer tabmq or of other options, this outbox stops.
+   * @type {Host['report']}
    */
-  #reportError(what, error) {
+  #report(what, error) {
     if (!(error instanceof NewerStateError || error instanceof TabmqOptionError))
       return this.#log.info(`${what}: ${error.message}`, { error })
-    this.#partitions.assigned([])
+    this.#running?.engine.abandon()
     this.#crash(error)
   }
 
@@ -272,48 +265,50 @@ export class Upstream {
    * @param {Error} error
    */
   #crash(error) {
-    if (this.#hasCrashed) return
+    if (this.#stopping.signal.aborted) return
     this.#log.error(error.message, { error })
     this.#store.set({ error })
-    this.#hasCrashed = true
     this.#end(error)
     this.stop()
   }
 
-  /** Ends all pauses, in whichever tab sends, and also the wait that the server has asked for. */
-  tryNow = () => this.#askAllTabs('tryNow')
+  /** @type {Api['tryNow']} */
+  tryNow = () => this.#wakeAll('tryNow')
 
-  /** @param {'tryNow' | 'wake'} request */
-  #askAllTabs(request) {
-    if (this.#stopping.signal.aborted) return
-    this.#askOtherTabs(request)
+  /** @param {WakeReason} wake */
+  #wakeAll(wake) {
+    this.#tellOtherTabs({ wake })
     // This is deferred, because `send` may be the caller.
-    queueMicrotask(() => this.#heard(request))
+    queueMicrotask(() => this.#heard({ wake }))
   }
 
-  /** @param {unknown} request */
-  #heard(request) {
-    if (request === 'tryNow') this.#hold.lift()
-    if (request === 'tryNow' || request === 'wake') this.#sender.wake()
+  /** @param {Message} message */
+  #heard(message) {
+    if (this.#stopping.signal.aborted) return
+    if ('wake' in message) this.#running?.engine.wake(message.wake)
+    else if ('error' in message) this.#publish({ error: message.error && errorOf(message.error) })
+    else if (this.getSnapshot().isActive && this.getSnapshot().error) this.#shareError()
   }
 
   /** @type {Api['flush']} */
   flush = async (options = {}) => {
-    const parts = {
-      topic: this.topic,
-      reader: this.#reader,
-      counter: this.#counter,
-      failures: this.#failures,
-      losses: this.#losses,
-      retentionGuard: this.#retentionGuard,
-      stopped: this.#stopping.signal,
-      wake: () => this.#askAllTabs('wake'),
+    const { timeout, signal } = check(options, FLUSH)
+    const ending = new AbortController()
+    const onLate = () => ending.abort(late(this.topics.join(', '), timeout))
+    const cancelTimer = timeout === undefined ? undefined : after(timeout, onLate)
+    try {
+      await asking(() => this.#ask((engine, ended) => engine.flush(ended), ending.signal), signal)
+    } finally {
+      cancelTimer?.()
+      ending.abort()
     }
-    await flush(parts, check(options, FLUSH))
   }
 
   /** @type {Api['failed']} */
-  failed = (options = {}) => asking(() => this.#failures.list(check(options, LIST).limit), this.#stopping.signal)
+  failed = async (options = {}) => {
+    const { limit } = check(options, LIST)
+    return this.#ask((engine) => engine.failed(limit))
+  }
 
   /** @type {Api['retry']} */
   retry = (id) => this.#decide(id, 'retry')
@@ -327,44 +322,22 @@ export class Upstream {
    */
   async #decide(id, action) {
     if (typeof id !== 'string') throw new TabmqOptionError('id', 'must be the id of a record')
-    return asking(() => this.#failures.decide(id, action), this.#stopping.signal)
-  }
-
-  #holdChanged() {
-    for (const undelivered of this.#partitions.ready) this.#partitions.save(undelivered)
-    this.#sender.schedule()
-  }
-
-  #publishCounts() {
-    const counts = {
-      ...this.#counter.count(this.#partitions.own),
-      failed: this.#failures.failed.length,
-      retryAt: this.#hold.current?.until ?? null,
-    }
-    const published = this.getSnapshot()
-    if (Object.entries(counts).some(([name, value]) => value !== Reflect.get(published, name))) this.#store.set(counts)
+    return this.#ask((engine) => engine.decide(id, action))
   }
 
   /** @param {unknown} [cause] */
   #end(cause) {
-    const stopped = coded('outboxStopped', "The outbox of '{topic}' has stopped", { topic: this.topic })
-    this.#stopping.abort(new KafkaJSNonRetriableError(stopped, { cause }))
+    this.#stopping.abort(stopped(this.topics.join(', '), cause))
+    this.#running?.ending.abort(this.#stopping.signal.reason)
     this.#store.set({ isActive: false })
   }
 
   /** Waits briefly for the running calls of `send`, and lets another tab continue. */
   async stop() {
     this.#end()
-    await this.#sender.finished()
-    await this.#partitions.saved()
-    await this.#cleaner.finish()
-    this.#reader.close()
-    // If the cluster is closed, these clients are closed already and reject, which is ignored.
-    await Promise.allSettled([
-      this.#consumer.disconnect(),
-      this.#admin.disconnect(),
-      this.#producer.disconnect({ force: true }),
-    ])
+    await this.#running?.engine.stop()
+    // If the cluster is closed, the admin is closed already.
+    await this.#admin.disconnect().catch(() => {})
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {

@@ -403,7 +403,7 @@ export interface Cluster extends AsyncDisposable {
    * Resolves when this tab sends, or waits to take over. Creates the topic if it is missing, and sets its retention so
    * that nothing is deleted before the server has it.
    */
-  upstream(options: UpstreamOptions): Promise<Upstream>
+  upstream<Cursor = unknown>(options: UpstreamOptions<Cursor>): Promise<Upstream>
   /**
    * Storage of this origin, in bytes: used, and allowed by the browser. `persisted`: true if the browser won't clear it
    * by itself. `full`: true while the quota is reached. Then brokers refuse records (KAFKA_STORAGE_ERROR, retriable)

@@ -75,7 +75,8 @@ export interface TableOptions<T = Value> {
    */
   topic: string
   /**
-   * A record that can't be decoded is logged and skipped. `put` takes JSON values with 'json', texts and bytes without
+   * A record that can't be decoded is logged, and leaves its key without a row.
+   * `put` takes JSON values with 'json', texts and bytes without
    * `decode`, and nothing with a function.
    */
   decode?: Decode<T>
@@ -95,9 +96,10 @@ export interface TableSnapshot<T = Value> {
   readonly error: Error | null
 }
 export interface TableWriteOptions {
-  /** With false, an outbox does not send this change, for example because it came from the server. Default: true. */
+  /** With false, this is the server's row: an outbox does not send it, and it stays under an unsent change. Default: true. */
   upstream?: boolean
 }
+export type RowStatus = 'synced' | 'waiting' | 'failed'
 /** A store for Svelte (`$table.rows`) and React (`useSyncExternalStore(table.subscribe, table.getSnapshot)`). */
 export interface Table<T = Value, Input = T extends Value ? string | Uint8Array : T & {}> extends AsyncDisposable {
   /** Resolves when `isReady` becomes true, and waits for brokers that are down. Rejects if the table stops first. */
@@ -105,8 +107,8 @@ export interface Table<T = Value, Input = T extends Value ? string | Uint8Array 
   /** The snapshot's `error`, without a copy of the rows. */
   readonly error: Error | null
   /**
-   * Resolves when the row is stored, and this table has it or a later write of its key. Overlapping writes keep their
-   * order, and need not wait for `ready`. The key and the value must fit into the topic's `max.message.bytes`.
+   * Resolves when the row is stored. `get` has it at once, and loses it if it can't be stored. Overlapping writes keep
+   * their order, and need not wait for `ready`. The key and the value must fit into the topic's `max.message.bytes`.
    *
    * It refuses null, and what JSON would lose, such as NaN, a Map or bytes. A Date reads back as its text.
    *
@@ -114,12 +116,19 @@ export interface Table<T = Value, Input = T extends Value ? string | Uint8Array 
    * `requestTimeout`, as behind an open transaction, it rejects with a KafkaJSTimeout that says so.
    */
   put(this: void, key: string, value: Input, options?: TableWriteOptions): Promise<void>
+  /**
+   * Stores what `change` returns for the latest row, with the same promises as `put`. No other `update` of this browser
+   * or process comes between. `change` gets a copy of the row, and may be called again with a newer one.
+   */
+  update(this: void, key: string, change: (row: T | undefined) => Input): Promise<void>
   /** Removes a row, with the same promises as `put`. The key need not exist. */
   delete: (key: string, options?: TableWriteOptions) => Promise<void>
-  /** One row, without a copy of all. Undefined if the key has none, or the table is not ready. Don't change it. */
+  /** One row, without a copy of all. Undefined if the key has none, or it is not loaded yet. Don't change it. */
   get: (key: string) => T | undefined
+  /** Whether a key has a change that the server lacks, also a deletion. Always 'synced' until the table has had an outbox. */
+  status: (key: string) => RowStatus
   /**
-   * Calls the listener with the keys that were written or removed, without a copy of all rows. It gets all keys when
+   * Calls the listener with the keys whose row or status has changed, without a copy of all rows. It gets all keys when
    * the table has loaded, and is also called when the table fails, so the array may be empty. Returns a function that
    * removes the listener.
    */

@@ -1,5 +1,5 @@
-// The outbox, which forwards records to another cluster.
-import type { KafkaMessage } from './consumer.js'
+// The outbox, which takes a topic's records or the changes of tables to a server.
+import type { KafkaMessage, Value } from './consumer.js'
 import type { KafkaOptions } from './kafka.js'
 
 /**
@@ -22,8 +22,29 @@ export type UpstreamResult =
   | ReadonlySet<UpstreamResult | PromiseLike<UpstreamResult>>
   | ReadonlyMap<unknown, UpstreamResult | PromiseLike<UpstreamResult>>
 
-export interface UpstreamOptions {
-  topic: string
+/** What `pull` returns. */
+export interface UpstreamPage {
+  /** A `value` is what the table's `put` takes, or null for a deleted row. With only one table, `topic` is optional. */
+  rows: readonly { topic?: string; key: string; value: unknown }[]
+  /** Any JSON value, for the next call. Pages that begin and end without one have all rows, and others are deleted. */
+  cursor?: unknown
+  /** True if the next page is to be pulled at once. */
+  more?: boolean
+}
+export type UpstreamOptions<Cursor = unknown> = CommonUpstreamOptions<Cursor> &
+  (
+    | {
+        /** A topic of records, or one table. It counts as a table if one has opened it, it is compacted, or with `pull`. */
+        topic: string
+        topics?: undefined
+      }
+    | {
+        /** Tables, whose changes are sent in the order of their writes. See docs/browser/sync.md. */
+        topics: readonly string[]
+        topic?: undefined
+      }
+  )
+export interface CommonUpstreamOptions<Cursor = unknown> {
   /**
    * Takes records to the server, and returns the response, or `true` if the server has accepted them. If it
    * returns nothing or a parsed body, the outbox keeps its records and stops with an error.
@@ -34,6 +55,16 @@ export interface UpstreamOptions {
    * `signal` is aborted after `timeout`. Pass it on to `fetch`.
    */
   send: (records: UpstreamRecord[], context: { signal: AbortSignal }) => UpstreamResult | PromiseLike<UpstreamResult>
+  /**
+   * Fetches the server's rows for tables, and returns a page, or a response that has one as JSON. It gets the cursor of
+   * the last stored page. After an error it is called again.
+   */
+  pull?: (
+    cursor: Cursor | undefined,
+    context: { signal: AbortSignal },
+  ) => UpstreamPage | Response | PromiseLike<UpstreamPage | Response>
+  /** The time between two pulls while a tab is visible, in ms; default 30000. */
+  pullInterval?: number
   /** Pauses between tries, as in `RetryOptions`, but from 1 s to 5 min. */
   retry?: {
     /** How often a record is sent again before it becomes a dead letter. Default: without a limit. */
@@ -45,21 +76,22 @@ export interface UpstreamOptions {
   }
   /**
    * Gets the records that the server will not accept, with headers that say why. Default: `dlq.` and the topic's name.
+   * Tables have none.
    */
   deadLetterTopic?: string
   /** The most records of one call of `send`; default 100. */
   maxRecords?: number
   /**
    * Lets one call of `send` have the records of many keys of a partition, each key's in order. Default: false, so it
-   * has those of one key.
+   * has those of one key. For tables, a call has one change, or with this option many of different rows, in order.
    */
   mixKeys?: boolean
   /**
    * The most calls of `send` at the same time, each for other keys; default 4. If it is above 1, one of them is kept
-   * for keys whose last call has not failed.
+   * for keys whose last call has not failed. Tables have one call at a time.
    */
   concurrency?: number
-  /** The time for one call of `send`, in ms; default 30000. */
+  /** The time for one call of `send` or `pull`, in ms; default 30000. */
   timeout?: number
   /** Asks the browser not to clear this site's storage by itself; default true. Firefox asks the user. */
   persist?: boolean
@@ -76,13 +108,23 @@ export interface UpstreamRecord extends KafkaMessage {
    * what it has.
    */
   id: string
-  /** How often the record was sent before, also before a reload. After `retry`, it counts from 0, and only in one tab. */
+  topic: string
+  /** How often the record was sent before, also before a reload. After `retry`, it counts from 0. */
   tries: number
+  /** For a table: the server's row on which the change rests, or null if there was none. Missing for other topics. */
+  base?: Value | null
 }
-/** A record that the outbox has given up, as `send` has got it. */
+/** Why a call of `send` or `pull` has failed. */
+export interface UpstreamError extends Error {
+  /** The HTTP status, if the server has answered. */
+  status?: number
+  /** The body of that answer: parsed if it is JSON, and otherwise text. Missing if it is empty, late or over 64 KiB. */
+  body?: unknown
+}
+/** A record that the outbox has given up, as `send` has got it. For a table, `base` is the server's present row. */
 export interface FailedRecord extends UpstreamRecord {
-  /** Has the message of the last try's error. */
-  error: Error
+  /** Has the message, status and body of the last try's error. */
+  error: UpstreamError
 }
 export interface FlushOptions {
   /** In ms. Default: no limit. */
@@ -91,7 +133,7 @@ export interface FlushOptions {
   signal?: AbortSignal
 }
 export interface UpstreamState {
-  /** True in the tab that sends. */
+  /** True in the tab that sends, which is the one that was loaded last. */
   isActive: boolean
   /**
    * The records that are still to be sent, in every tab. It is for display, and follows other tabs a moment later: to be
@@ -106,8 +148,8 @@ export interface UpstreamState {
   delivered: number
   /** By this tab, since it has called `upstream`. */
   deadLetters: number
-  /** Why this tab's last call of `send` failed, or why its outbox has stopped; null after a success. */
-  error: Error | null
+  /** Why the last call of `send` or `pull` failed, in whichever tab, or why this outbox has stopped; null after a success. */
+  error: UpstreamError | null
   /** Until when the server has asked to wait (Retry-After), in ms since the Unix epoch; otherwise null. */
   retryAt: number | null
   /** True if the browser will not clear the records by itself. */
@@ -115,13 +157,15 @@ export interface UpstreamState {
 }
 /** It is a store for React's `useSyncExternalStore` and for Svelte. */
 export interface Upstream extends AsyncDisposable {
+  /** The first of `topics`. */
   readonly topic: string
+  readonly topics: readonly string[]
   readonly deadLetterTopic: string
   /** The same object until something changes. */
   readonly getSnapshot: () => UpstreamState
   /** Calls the listener soon after each change, and once at the beginning. Returns a function that removes it. */
   readonly subscribe: (listener: (state: UpstreamState) => void) => () => void
-  /** Sends what waits at once, whichever tab sends, also before `retryAt`: for a button, or after a login. */
+  /** Sends what waits and pulls at once, whichever tab sends, also before `retryAt`: for a button, or after a login. */
   readonly tryNow: () => void
   /**
    * Resolves when the server has every record that was stored before the call, whichever tab sends. That includes the
@@ -132,17 +176,16 @@ export interface Upstream extends AsyncDisposable {
    */
   readonly flush: (options?: FlushOptions) => Promise<void>
   /**
-   * The records that the outbox has given up, in the order in which they first failed. On a table's topic, it leaves out
-   * those whose key has a later record for the server. Without a `limit`, it loads all.
+   * The records that the outbox has given up, in the order in which they first failed, or for tables in that of
+   * their writes. Without a `limit`, it loads all.
    */
   readonly failed: (options?: { limit?: number }) => Promise<FailedRecord[]>
   /**
-   * Sends a failed record again, with the same id. False if there is no such failed record. If a write with
-   * `upstream: false` has replaced its row, it discards the record and gives false. It rejects with the code
-   * `outboxRowUnknown` if a table's topic has lost the record, so that the row may have changed since.
+   * Sends a failed record again, with the same id. False if there is no such failed record. A table's change
+   * keeps its place in the order, and gets the server's present row as its `base`.
    */
   readonly retry: (id: string) => Promise<boolean>
-  /** Discards a failed record. A table keeps its row. False for any other record, because that may be on its way. */
+  /** Discards a failed record. A table shows the server's row again. False for any other record, which may be on its way. */
   readonly cancel: (id: string) => Promise<boolean>
   /**
    * Lets another tab continue. Running calls of `send` get two seconds, and then their signal is aborted. The records

@@ -1,6 +1,7 @@
 // Tells from a topic's configs whether a table or an outbox relies on it, and which changes would harm them.
 import {
   BROKERS_TOPICS,
+  CHANGES_TOPIC,
   COMPACTION_LIMIT,
   ConfigResourceTypes,
   JOURNAL_TOPIC,
@@ -30,7 +31,7 @@ export const NO_COMPACTION = { name: COMPACTION_LIMIT, value: '-:0' }
  */
 export function appTopicOf(name, option = 'topic') {
   const topic = topicOf(name, option)
-  if (!BROKERS_TOPICS.includes(topic) && topic !== JOURNAL_TOPIC && topic !== SCHEMAS_TOPIC) return topic
+  if (![...BROKERS_TOPICS, JOURNAL_TOPIC, SCHEMAS_TOPIC, CHANGES_TOPIC].includes(topic)) return topic
   throw new TabmqOptionError(option, `must not be '${topic}', which is an internal topic`)
 }
 
