@@ -9,7 +9,7 @@ import { Consumer } from './consumer/index.js'
 import { ShareConsumer } from './share/index.js'
 import { committedReader } from './committed-reader.js'
 import { logging } from './frame-log.js'
-import { Table } from './table/index.js'
+import { Replica, Table } from './table/index.js'
 
 /**
  * What the clients of one Kafka object share.
@@ -117,6 +117,15 @@ export class Kafka {
 
   logger() {
     return this.#shared.log
+  }
+
+  /**
+   * Follows a table's topic for an outbox, which needs no decoded rows.
+   * @param {Kafka} kafka
+   * @param {string} topic
+   */
+  static openReplica(kafka, topic) {
+    return new Replica(kafka.#shared, { topic, decode: () => null, isTable: false })
   }
 
   /**

@@ -1,10 +1,19 @@
 // Converts a table's keys and values to and from those of records. What would not read back is refused.
-import { TabmqOptionError, asBytes, isDate, messageOf, tagOf } from '../../base/index.js'
+import { TabmqOptionError, Value, asBytes, isDate, messageOf, tagOf } from '../../base/index.js'
+import { fromBase64, toBase64, utf8Text } from '../../records/index.js'
 
-/** @import { KafkaMessage, Value } from '../../index.js' */
+/** @import { KafkaMessage } from '../../index.js' */
 /** @import { Decode } from '../consumer/decoding.js' */
 
-const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+/**
+ * A value in a form that JSON can hold and `===` can compare: its text if it is UTF-8, and otherwise `BINARY` and base64.
+ * Null is no row.
+ * @typedef {string | null} Packed
+ */
+
+/** No text begins with this lone surrogate. */
+const BINARY = '\udc00'
+const utf8 = new TextEncoder()
 const LONE_SURROGATE = /\p{Surrogate}/u
 /** The most levels of objects and arrays in a row. Some thousands overflow the stack. */
 const DEPTH_MAX = 1000
@@ -15,22 +24,48 @@ const DEPTH_MAX = 1000
  * @param {Uint8Array} bytes
  */
 export function rowKeyOf(bytes) {
-  try {
-    return strictUtf8.decode(bytes)
-  } catch {
-    return Array.from(bytes, (byte) => String.fromCharCode(byte < 0x80 ? byte : 0xdc00 + byte)).join('')
-  }
+  return utf8Text(bytes) ?? Array.from(bytes, (byte) => String.fromCharCode(byte < 0x80 ? byte : 0xdc00 + byte)).join('')
 }
 
 /**
- * Returns the function that turns a record's value into a row.
- * @param {Decode} decode
- * @returns {(value: Value, message: KafkaMessage) => unknown}
+ * The reverse of `rowKeyOf`.
+ * @param {string} key
  */
-export function rowDecoder(decode) {
-  if (decode === 'json') return (value) => value.json()
-  // Without a copy, one row would keep all bytes of its fetch in memory.
-  return decode ?? ((value) => value.slice())
+export const keyBytesOf = (key) =>
+  LONE_SURROGATE.test(key) ? Value.from(key, (part) => part.charCodeAt(0) & 0xff) : utf8.encode(key)
+
+/**
+ * @param {Packed | Uint8Array | undefined} value
+ * @returns {Packed}
+ */
+export function packed(value) {
+  if (typeof value === 'string' || !value) return value ?? null
+  return utf8Text(value) ?? BINARY + toBase64(value)
+}
+
+/** @param {string} value a packed one */
+export function unpacked(value) {
+  const bytes = value.startsWith(BINARY) ? fromBase64(value.slice(1)) : utf8.encode(value)
+  return new Value(bytes.buffer, bytes.byteOffset, bytes.length)
+}
+
+/**
+ * A packed value as a producer takes it.
+ * @param {Packed} value
+ */
+export const sendable = (value) => (value?.startsWith(BINARY) ? unpacked(value) : value)
+
+/**
+ * Turns a value into a row. Throws if it can't be decoded.
+ * @param {Decode} decode
+ * @param {string} value packed
+ * @param {() => KafkaMessage} recordOf
+ */
+export function decodedRow(decode, value, recordOf) {
+  if (decode === 'json') return value[0] < '\u0080' ? JSON.parse(value) : unpacked(value).json()
+  if (!decode) return unpacked(value)
+  const message = recordOf()
+  return decode(/** @type {Value} */ (message.value), message)
 }
 
 /**

@@ -1,9 +1,8 @@
-// Keeps a reader open on a table's topic, through outages, deletions and resets.
+// Keeps a reader open on a topic, through outages, deletions and resets.
 import { messageOf } from '../../base/index.js'
 import { closingForMany, sleep } from '../../platform/index.js'
 import { Admin, topicIdOf } from '../admin/index.js'
 import { Reader } from './reader.js'
-import { createTopic, protectRows } from './topic.js'
 
 /**
  * The pause between two checks of the topic's id, in ms. Workers and external clusters have no events that report a new
@@ -28,24 +27,28 @@ const isTemporary = (error) =>
   error.retriable || isMissing(error) || /Timeout/.test(error.name) || (error.type && /fenced/.test(error.message))
 
 /**
- * @typedef {Object} FollowerEvents
- * @property {() => boolean} needsTopic true while a write waits to be stored
- * @property {(reader: Reader) => void} onLoad
- * @property {(error: Error) => void} onError the table can't go on
+ * @template {import('./reader.js').Sink} Sink
+ * @typedef {Object} FollowerParts
+ * @property {import('../kafka.js').Shared} shared
+ * @property {string} topic
+ * @property {import('../common/logger.js').Logger} log
+ * @property {(error: Failure) => boolean} [isUnseen] true for an error that counts as a missing topic
+ * @property {(isFirst: boolean) => Promise<void> | undefined} [create] creates the missing topic, if that is wanted
+ * @property {(reader: Reader) => Promise<Sink>} openSink
+ * @property {(sink: Sink) => void} onLoad
+ * @property {(error: Error) => void} onError it can't go on
  */
 
-/** Opens the readers of one table, one at a time. */
+/**
+ * Opens the readers of one topic, one at a time.
+ * @template {import('./reader.js').Sink} Sink
+ */
 export class Follower {
   #parts
-  #admin
+  admin
   #ending = closingForMany()
   #unwatch
   #checksLeft = 0
-  #hasWarnedOfRetention = false
-  /** True while the warning waits for the first row, because a put would make it needless. */
-  #isWarningDue = false
-  /** The id of the topic that is ready for writes. */
-  #writableId = ''
   /** Settles when the latest reader has loaded, or has ended before that. */
   #loading = Promise.resolve()
 
@@ -55,10 +58,10 @@ export class Follower {
    */
   reader
 
-  /** @param {Omit<import('./reader.js').ReaderParts, 'onGrowth' | 'onCrash'> & FollowerEvents} parts */
+  /** @param {FollowerParts<Sink>} parts */
   constructor(parts) {
     this.#parts = parts
-    this.#admin = new Admin(parts.shared, {
+    this.admin = new Admin(parts.shared, {
       timeout: parts.shared.client.requestTimeoutMs,
       signal: this.#ending.signal,
     })
@@ -68,23 +71,6 @@ export class Follower {
   /** True if the latest reader follows a topic, as far as this tab knows. */
   get isReading() {
     return Boolean(this.reader?.topicId && !this.reader.hasEnded)
-  }
-
-  /** True if a write can be sent at once. */
-  get isWritable() {
-    return this.isReading && this.reader?.isLoaded && this.reader.topicId === this.#writableId
-  }
-
-  /**
-   * Resolves when the table has loaded, and its topic is ready for writes.
-   * @param {AbortSignal} waiting
-   */
-  prepareWrites(waiting) {
-    return this.withReader(async ({ topicId }) => {
-      if (!topicId || topicId === this.#writableId) return
-      await this.#protectRows({ writes: true })
-      this.#writableId = topicId
-    }, waiting)
   }
 
   /** Resolves when the first reader has loaded. It waits for brokers that are down. */
@@ -119,14 +105,20 @@ export class Follower {
   }
 
   /**
-   * Resolves when the rows have all records that were acknowledged before this call.
-   * @param {AbortSignal} waiting
+   * Resolves when the sink has all records that were acknowledged before this call.
+   * @param {AbortSignal} [waiting]
+   * @param {'highWatermark' | 'lastStable'} [at] by default it waits for open transactions, which a record may follow
    */
-  catchUp(waiting) {
+  catchUp(waiting, at = 'highWatermark') {
     return this.withReader(async (reader) => {
-      // The wait goes up to the high watermark, because the caller's record may follow an open transaction.
-      if (reader.topicId) await reader.reach(await this.#admin.listOffsets({ topic: this.#parts.topic }), waiting)
+      if (reader.topicId) await reader.reach(await this.admin.listOffsets({ topic: this.#parts.topic, at }), waiting)
     }, waiting)
+  }
+
+  /** Reads the topic again from its start. */
+  reload() {
+    this.reader?.ending.abort()
+    this.#checkTopicId()
   }
 
   /** @param {unknown} reason */
@@ -134,17 +126,18 @@ export class Follower {
     this.#unwatch?.()
     this.#ending.abort(reason)
     this.reader?.ending.abort(reason)
-    this.#admin.disconnect().catch(() => {})
+    this.admin.disconnect().catch(() => {})
   }
 
   /** @param {{ type: string, topic?: string }} event */
   #heard({ type, topic }) {
     const isOwn = topic === this.#parts.topic
     const isOutdated = isOwn && ['topicDeleted', 'topicEmptied', 'partitionsCreated'].includes(type)
+    const isCreated = isOwn && type === 'topicCreated' && !this.isReading
     // A failover can lose events.
-    if (isOutdated || type === 'controllerActive' || type === 'ownerChanged') this.#checksLeft = CHECKS
+    if (isOutdated || isCreated || type === 'controllerActive' || type === 'ownerChanged') this.#checksLeft = CHECKS
     if (isOutdated) this.reader?.ending.abort()
-    if (this.reader && (isOutdated || (isOwn && type === 'topicCreated' && !this.isReading))) this.#checkTopicId()
+    if (this.reader && (isOutdated || isCreated)) this.#checkTopicId()
   }
 
   async #watchTopicId() {
@@ -152,7 +145,7 @@ export class Follower {
     while (!signal.aborted) {
       await sleep(CHECK_MS, signal)
       // Needless requests would keep the brokers awake, and use up injected faults.
-      if (!this.#parts.shared.watch || !this.isReading || this.#checksLeft > 0) await this.#checkTopicId()
+      if (!this.#parts.shared.watch || this.reader?.hasEnded || this.#checksLeft > 0) await this.#checkTopicId()
     }
   }
 
@@ -164,20 +157,18 @@ export class Follower {
     )
   }
 
-  /**
-   * Replaces the reader if it has ended, or if its topic was deleted or created again. A missing topic is created only
-   * at the start and for a write, because somebody may have deleted it on purpose.
-   */
+  /** Replaces the reader if it has ended, or if its topic was deleted or created again. */
   async #currentReader() {
-    const { topic, needsTopic } = this.#parts
+    const { topic, create, isUnseen } = this.#parts
     for (;;) {
       const last = this.reader
-      const topicId = await topicIdOf(this.#admin, topic).catch((error) =>
-        isMissing(error) ? null : Promise.reject(error),
+      const topicId = await topicIdOf(this.admin, topic).catch((error) =>
+        isMissing(error) || isUnseen?.(error) ? null : Promise.reject(error),
       )
       this.#ending.signal.throwIfAborted()
 
-      if (topicId === null && (!this.reader || needsTopic())) await createTopic(this.#admin, topic)
+      const creating = topicId === null && create?.(!this.reader)
+      if (creating) await creating
       else if (this.reader?.topicId === topicId && !this.reader.hasEnded) return this.reader
       // If another call has replaced the reader meanwhile, this answer may be the older one.
       else if (this.reader === last) return this.#openReader(topicId)
@@ -187,17 +178,12 @@ export class Follower {
   /** @param {string | null} topicId */
   #openReader(topicId) {
     const onCrash = (/** @type {Failure} */ error) => {
-      // The table answers for its consumer's crash.
+      // The owner answers for its consumer's crash.
       reader.stop().catch(() => {})
       if (isTemporary(error)) reader.ending.abort(error)
       else if (!reader.hasEnded) this.#parts.onError(error)
     }
-    const onChange = (/** @type {string} */ key) => {
-      // The warning is all that a failure loses.
-      if (this.#isWarningDue) this.#protectRows({ writes: false }).catch(() => {})
-      this.#parts.onChange(key)
-    }
-    const reader = new Reader(topicId, { ...this.#parts, onChange, onCrash, onGrowth: () => this.#checkTopicId() })
+    const reader = new Reader(topicId, { ...this.#parts, onCrash, onGrowth: () => this.#checkTopicId() })
 
     // The topic can be deleted during the first load too.
     if (!this.reader) void this.#watchTopicId()
@@ -210,27 +196,14 @@ export class Follower {
 
   /** @param {Reader} reader */
   async #load(reader) {
-    const { topic, onLoad } = this.#parts
-    if (reader.topicId) {
-      const [ends] = await Promise.all([
-        this.#admin.listOffsets({ topic, at: 'lastStable' }),
-        this.#protectRows({ writes: false }),
-      ])
-      await reader.load(ends)
-    }
+    const { topic, openSink, onLoad } = this.#parts
+    const [sink, ends] = await Promise.all([
+      openSink(reader),
+      reader.topicId ? this.admin.listOffsets({ topic, at: 'lastStable' }) : null,
+    ])
+    if (ends) await reader.load(ends, sink)
+    if (reader.hasEnded) return
     reader.isLoaded = true
-    onLoad(reader)
-  }
-
-  /** @param {{ writes: boolean }} use */
-  async #protectRows(use) {
-    const { topic, log } = this.#parts
-    this.#isWarningDue = false
-    const { willExpire, isBlank } = await protectRows(this.#admin, topic, use)
-    if (!willExpire || this.#hasWarnedOfRetention) return
-    this.#isWarningDue = isBlank
-    if (isBlank) return
-    this.#hasWarnedOfRetention = true
-    log.warn(`Retention will delete rows of the table '${topic}'. Set its cleanup.policy to compact`, { topic })
+    onLoad(sink)
   }
 }

@@ -1,3 +1,10 @@
-// The table: a topic as the latest value of each key.
-export { Table } from './table.js'
+// Topics as tables, and the journal of their unsent changes: see docs/dev/sync.md.
+export { encoded, packed, rowKeyOf, sendable, unpacked } from './encoding.js'
+export { EVENT_BYTES_MAX, Fold, eventText } from './journal.js'
 export { openReplicas } from './open-replicas.js'
+export { Replica } from './replica.js'
+export { store } from './store.js'
+export { Table } from './table.js'
+export { byPlace, serverRowOf } from './table-changes.js'
+export { CHANGE_HEADER, COPY, kindOf } from './tail.js'
+export { recordOf } from './view.js'

@@ -10,31 +10,43 @@ import {
   flag,
   topicOf,
 } from '../../base/index.js'
+import { asking } from '../../platform/index.js'
 import { appTopicOf } from '../admin/index.js'
 import { decoder, listAsCrashed, localReaders } from '../consumer/index.js'
-import { checkKey, encoded, wellFormed } from './encoding.js'
-import { Follower } from './follower.js'
+import { checkKey, encoded, packed, wellFormed } from './encoding.js'
 import { Listeners } from './listeners.js'
-import { Writer, waitAtMost } from './writer.js'
+import { Replica } from './replica.js'
+import { waitAtMost } from './store.js'
+import { Writer } from './writer.js'
 
+/** @import { Packed } from './encoding.js' */
 /** @typedef {import('../../index.js').TableSnapshot<unknown>} Snapshot */
 
 const WRITE_OPTIONS = { upstream: by(flag, true) }
 
-/** Shows the rows of its latest loaded reader, and passes writes to its writer. */
+/** Shows the view of its replica, and passes writes to its writer. */
 export class Table {
   #shared
   #topic
   #decode
-  #follower
+  #replica
+  #view
   #writer
   #listeners
   #unlisten
   #listAsCrashed
   /** @type {(() => void) | undefined} */
   #unlistCrashed
-  /** @type {Map<string, unknown>} */
-  #rows = new Map()
+  /** @type {import('./replica.js').ReplicaUser} */
+  #user = {
+    changed: (keys) => {
+      if (keys.length === 0 && this.#isReady === Boolean(this.#replica.rows)) return
+      this.#isReady = Boolean(this.#replica.rows)
+      this.#changed(keys)
+    },
+    failed: (error) => this.#fail(error),
+    needsTopic: () => this.#writer.unstoredCount > 0,
+  }
 
   /**
    * Null after a change: the rows are copied only when they are read.
@@ -45,7 +57,7 @@ export class Table {
   /** @type {Error | null} */
   #error = null
   #isReady = false
-  #hasEnded = false
+  #ending = new AbortController()
   /** Aborted when the table takes no more writes. */
   #closing = new AbortController()
   /** @type {Promise<void> | undefined} */
@@ -64,17 +76,9 @@ export class Table {
     this.#topic = topic
     this.#decode = decode
     this.#listeners = new Listeners(log)
-    this.#follower = new Follower({
-      shared,
-      topic,
-      decode,
-      log,
-      needsTopic: () => this.#writer.unstoredCount > 0,
-      onLoad: ({ rows }) => this.#replaceRows(rows),
-      onChange: (key) => this.#changed([key]),
-      onError: (error) => this.#fail(error),
-    })
-    this.#writer = new Writer(shared, topic, this.#follower)
+    this.#replica = new Replica(shared, { topic, decode })
+    this.#view = this.#replica.view
+    this.#writer = new Writer(shared, this.#replica)
 
     /** @type {import('../consumer/local-readers.js').LocalReader} */
     const asReader = {
@@ -82,7 +86,7 @@ export class Table {
       topic,
       readCommitted: true,
       follows: (topicId) => this.#shows(topicId ?? null),
-      position: (partition) => this.#follower.reader?.position(partition) ?? -1,
+      position: (partition) => this.#replica.follower.reader?.position(partition) ?? -1,
     }
     this.#listAsCrashed = (/** @type {Error} */ error) => {
       this.#unlistCrashed = listAsCrashed(shared, asReader, error)
@@ -90,6 +94,7 @@ export class Table {
     }
     localReaders(shared.closed).add(asReader)
 
+    this.#replica.retain(this.#user)
     const onAbort = () => void this.#close(signal?.reason)
     this.#unlisten = () => {
       localReaders(shared.closed).delete(asReader)
@@ -98,17 +103,19 @@ export class Table {
     signal?.addEventListener('abort', onAbort)
     if (signal?.aborted) onAbort()
 
-    this.ready = this.#follower.start()
-    this.ready.catch((error) => this.#fail(error))
+    this.ready = asking(() => this.#replica.ready, this.#ending.signal)
+    this.ready.catch(() => {})
   }
 
   get error() {
     return this.#error
   }
 
-  get = (/** @type {string} */ key) => this.#rows.get(checkKey(key))
+  get = (/** @type {string} */ key) => this.#view.get(checkKey(key))
 
-  getSnapshot = () => (this.#snapshot ??= { rows: new Map(this.#rows), isReady: this.#isReady, error: this.#error })
+  status = (/** @type {string} */ key) => this.#view.status(checkKey(key))
+
+  getSnapshot = () => (this.#snapshot ??= { rows: this.#view.all(), isReady: this.#isReady, error: this.#error })
 
   subscribe = (/** @type {(snapshot: Snapshot) => void} */ listener) => {
     listener(this.getSnapshot())
@@ -126,7 +133,18 @@ export class Table {
    * @param {import('../../index.js').TableWriteOptions} [options]
    */
   put = async (key, value, options) => {
-    await this.#write(key, encoded(this.#decode, value), options)
+    await this.#write(key, packed(encoded(this.#decode, value)), options)
+  }
+
+  /**
+   * @param {string} key
+   * @param {(row: unknown) => unknown} change
+   */
+  update = async (key, change) => {
+    if (typeof change !== 'function') throw new TabmqOptionError('change', 'must be a function that returns the new row')
+    // Each call gets a row of its own, so that it may change that in place.
+    const rowOf = (/** @type {Packed} */ value) => this.#replica.view.decoded(key, value)
+    await this.#write(key, (seen) => packed(encoded(this.#decode, change(rowOf(seen)))))
   }
 
   /**
@@ -140,13 +158,15 @@ export class Table {
   sync = async () => {
     await this.ready
     const problem = `The table of '${this.#topic}' has not caught up`
-    await waitAtMost(this.#shared.client.requestTimeoutMs, problem, (waiting) => this.#follower.catchUp(waiting))
+    const { requestTimeoutMs } = this.#shared.client
+    await asking(() => waitAtMost(requestTimeoutMs, problem, (waiting) => this.#replica.catchUp(waiting)), this.#ending.signal)
   }
 
   close = async () => {
     await this.#close(new KafkaJSNonRetriableError('The table is closed'))
     this.#unlistCrashed?.()
-    await this.#follower.reader?.stop()
+    // An outbox may go on with the replica.
+    if (this.#view === this.#replica.view) await this.#replica.follower.reader?.stop()
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
@@ -155,7 +175,7 @@ export class Table {
 
   /**
    * @param {string} key
-   * @param {string | Uint8Array | null} value
+   * @param {Packed | import('./writer.js').Update} value
    * @param {import('../../index.js').TableWriteOptions} [options]
    */
   #write(key, value, options = {}) {
@@ -169,16 +189,8 @@ export class Table {
    * @param {string | null} topicId
    */
   #shows(topicId) {
-    const { reader } = this.#follower
+    const { reader } = this.#replica.follower
     return reader?.topicId === topicId && reader.isLoaded && !reader.hasEnded && !this.#listeners.isNotificationDue
-  }
-
-  /** @param {Map<string, unknown>} rows */
-  #replaceRows(rows) {
-    this.#changed(this.#rows.keys())
-    this.#changed(rows.keys())
-    this.#rows = rows
-    this.#isReady = true
   }
 
   /** @param {Iterable<string>} keys */
@@ -198,7 +210,7 @@ export class Table {
 
   /** @param {Error} error */
   #fail(error) {
-    if (this.#hasEnded) return
+    if (this.#ending.signal.aborted) return
     this.#error = error
     this.#closing.abort(error)
     this.#end(error)
@@ -208,9 +220,10 @@ export class Table {
 
   /** @param {unknown} reason */
   #end(reason) {
-    this.#hasEnded = true
+    if (this.#ending.signal.aborted) return
+    this.#ending.abort(reason)
     this.#unlisten()
-    this.#follower.end(reason)
+    if (!this.#replica.release(this.#user, reason)) this.#view = this.#view.frozen()
     this.#writer.end()
   }
 

@@ -1,6 +1,6 @@
 // Creates a table's topic, and keeps other clients from deleting its rows.
 import { COMPACTION_LIMIT, ConfigResourceTypes, TABLE_MARK } from '../../base/index.js'
-import { POLICY, RETENTIONS, askAllUntil, hasRows, isCompacted, ownConfigs, topicConfigs } from '../admin/index.js'
+import { POLICY, RETENTIONS, askAllUntil, authorizedOperations, isCompacted, ownConfigs, topicConfigs } from '../admin/index.js'
 
 /** @import { Admin } from '../admin/admin.js' */
 
@@ -27,25 +27,30 @@ export async function createTopic(admin, topic) {
  * Compacts a topic that is new and is meant for the table. Marks any other topic that is not compacted, and each that
  * the table writes to. Brokers may refuse each step, because a table needs only the permission to read.
  *
- * Resolves with `willExpire` if retention will delete rows, and with `isBlank` if a write would compact the topic.
+ * Resolves with `willExpire` if retention will delete rows, with `isBlank` if a write would compact the topic, and
+ * with `maxBytes`, which is the topic's `max.message.bytes`, or 0 if that is hidden.
  * @param {Admin} admin
  * @param {string} topic
- * @param {{ writes: boolean }} use a table that only reads leaves a blank topic alone, because it may be for events
+ * @param {{ writes: boolean, isExternal: boolean }} use a table that only reads leaves a blank topic alone, because it
+ *   may be for events
  */
-export async function protectRows(admin, topic, { writes }) {
-  const configs = await topicConfigs(admin, topic).catch(unlessRefused)
-  if (!configs) return { willExpire: false, isBlank: false }
+export async function protectRows(admin, topic, { writes, isExternal }) {
+  // The admins of another cluster may watch for refusals.
+  const allowed = isExternal ? await authorizedOperations(admin, 'topic', topic) : undefined
+  const may = (/** @type {string} */ operation) => allowed?.includes(operation) ?? true
+  const configs = may('DescribeConfigs') && (await topicConfigs(admin, topic).catch(unlessRefused))
+  if (!configs) return { willExpire: false, isBlank: false, maxBytes: 0 }
 
   const isNew = !isCompacted(configs) && (await admin.listOffsets({ topic })).every(({ offset }) => offset === '0')
   const isBlank = isNew && !hasOwnCleanup(await ownConfigs(admin, ConfigResourceTypes.TOPIC, topic))
-  const compacts = (isBlank && writes) || (isNew && COMPACTION_LIMIT in configs && !hasRows(configs))
+  const compacts = (isBlank || (isNew && COMPACTION_LIMIT in configs)) && writes
   const marks = configs[TABLE_MARK] !== 'true' && (writes || !isCompacted(configs))
   // Two requests, because Kafka does not know the mark.
-  const policy = compacts && (await configure(admin, topic, COMPACT)) ? COMPACT.value : configs[POLICY]
-  if (marks) await configure(admin, topic, MARK)
+  const policy = compacts && may('AlterConfigs') && (await configure(admin, topic, COMPACT)) ? COMPACT.value : configs[POLICY]
+  if (marks && may('AlterConfigs')) await configure(admin, topic, MARK)
 
   const willExpire = /delete/.test(policy ?? '') && RETENTIONS.some((name) => Number(configs[name]) >= 0)
-  return { willExpire, isBlank: isBlank && !writes }
+  return { willExpire, isBlank: isBlank && !writes, maxBytes: Number(configs['max.message.bytes']) }
 }
 
 /**

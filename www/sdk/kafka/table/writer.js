@@ -1,77 +1,294 @@
-// Sends a table's writes in the order of their calls, and waits until the table has read them back. Only the reader
-// changes rows, so every tab applies the records in the same order, and no row turns back.
-import { KafkaJSTimeout, UPSTREAM_HEADER, announceWrite, inMicrotask } from '../../base/index.js'
-import { within } from '../../platform/index.js'
+// Passes a table's writes on in the order of their calls. The view has each one until the logs have it.
+import { announceWrite } from '../../base/index.js'
+import { realDateClass } from '../../clocks/index.js'
+import { nextTask } from '../../platform/index.js'
 import { Producer } from '../producer/index.js'
+import { encoded, packed, sendable } from './encoding.js'
+import { DELIVERY_MS } from './journal.js'
+import { lockTable } from './lock.js'
+import { ReadBack, store, waitAtMost } from './store.js'
+import { CHANGE_HEADER, NOT_UPSTREAM } from './tail.js'
 
-/** @import { Reader } from './reader.js' */
+/** @import { Packed } from './encoding.js' */
+/** @import { Replica, Write } from './replica.js' */
 
-/** How long a write may wait for the table to load, and then for its acknowledgement, in ms. */
-const DELIVERY_MS = 120000
-const NOT_UPSTREAM = { [UPSTREAM_HEADER]: 'false' }
+/** How far a timestamp may run ahead of the clock to keep the order, in ms. */
+const AHEAD_MS = 10_000
+
+/** @typedef {(seen: Packed) => Packed} Update */
 
 /**
- * Where a write is stored.
- * @typedef {Object} Stored
- * @property {Reader} [reader] missing if the offset may belong to another topic than the reader's
- * @property {number} partition
- * @property {number} offset
+ * The time in which a table holds its lock. It takes the updates that wait when it begins.
+ * @typedef {{ isOpen: boolean, count: number, locked: Promise<() => void> }} Session
  */
 
+let lastWrite = { topic: '', time: 0 }
+
 /**
- * Writes that were acknowledged together, and share one wait for the reader.
- * @typedef {Object} Group
- * @property {Reader | undefined} reader
- * @property {Map<number, number>} ends by partition
- * @property {Promise<void>} shown
+ * The time of a write. It rises whenever the table changes, so an outbox that starts later finds the order of the calls.
+ * Undefined if a fake clock hides the date.
+ * @param {string} topic
  */
+function timeOfWrite(topic) {
+  const now = realDateClass(globalThis)?.now()
+  if (now === undefined) return undefined
+  const next = lastWrite.time + Number(topic !== lastWrite.topic)
+  lastWrite = { topic, time: next > now && next < now + AHEAD_MS ? next : now }
+  return lastWrite.time
+}
 
 /** The writes of one table. */
 export class Writer {
   #shared
-  #topic
-  #follower
-  #producer
-  /** The number of writes that wait for `#opening`. */
-  #heldCount = 0
-  #opening = Promise.resolve()
-  #pendingCount = 0
+  #replica
+  #readBack
+  /** For a table that is not bound. */
+  #ownProducer
+  /**
+   * The producer of the last write. Another one must wait until that is stored.
+   * @type {Producer | undefined}
+   */
+  #lastProducer
+  /**
+   * Settles when the last write that was passed on has ended.
+   * @type {Promise<unknown> | undefined}
+   */
+  #lastEnd
+  /** @type {import('./journal.js').Journal['heldWrites']} */
+  #held
+  /** @type {Promise<void> | undefined} */
+  #opening
+  /** @type {Session | undefined} */
+  #session
   #onIdle = () => {}
-
-  /** @type {Group | null} */
-  #group = null
+  #pendingCount = 0
 
   /** The number of writes that are not acknowledged yet. */
   unstoredCount = 0
 
   /**
    * @param {import('../kafka.js').Shared} shared
-   * @param {string} topic
-   * @param {import('./follower.js').Follower} follower
+   * @param {Replica} replica
    */
-  constructor(shared, topic, follower) {
+  constructor(shared, replica) {
     this.#shared = shared
-    this.#topic = topic
-    this.#follower = follower
+    this.#replica = replica
+    this.#held = replica.journal?.heldWrites ?? new Map()
+    this.#readBack = new ReadBack(replica, shared.client.requestTimeoutMs)
     // The brokers would create the topic with retention.
-    this.#producer = new Producer(shared, { allowAutoTopicCreation: false, deliveryTimeout: DELIVERY_MS })
+    this.#ownProducer = new Producer(shared, { allowAutoTopicCreation: false, deliveryTimeout: DELIVERY_MS })
+  }
+
+  /** Bound tables keep the order of their writes among each other. */
+  get mayBeBound() {
+    return this.#replica.journal?.state.tables.has(this.#replica.topic) ?? false
+  }
+
+  get #producer() {
+    const { table, journal } = this.#replica
+    return table && journal ? journal.producer : this.#ownProducer
   }
 
   /**
    * @param {string} key
-   * @param {string | Uint8Array | null} value
-   * @param {boolean} upstream
+   * @param {Packed | Update} given
+   * @param {boolean} isChange false for the server's row
    */
-  async write(key, value, upstream) {
+  async write(key, given, isChange) {
+    const replica = this.#replica
+    const update = typeof given === 'function' ? given : undefined
+    /** @type {Write} */
+    const write = { key, value: typeof given === 'function' ? undefined : given, isChange }
+    const time = timeOfWrite(replica.topic)
+    let isShown = false
     this.#pendingCount++
+    this.unstoredCount++
+    replica.begin(write)
     try {
-      const storing = this.#store(key, value, upstream)
-      // The producer announces a write only when it gets it.
-      if (this.#heldCount > 0) announceWrite(this.#shared.closed, this.#topic, storing)
-      await this.#show(await storing)
+      if (update && replica.rows) this.#compute(write, update)
+      const { ended } = update || this.#mustWait ? await this.#hold(write, update, time) : this.#pass(write, time)
+      await ended
+      isShown = true
     } finally {
+      if (!write.isPassed) this.unstoredCount--
+      replica.end(write, isShown)
       if (--this.#pendingCount === 0) this.#onIdle()
     }
+  }
+
+  get #mustWait() {
+    const isNewProducer = this.#lastProducer !== undefined && this.#lastProducer !== this.#producer
+    return !this.#replica.configs.isWritable || isNewProducer || [...this.#held.keys()].some((one) => this.#follows(one))
+  }
+
+  /** @param {{ mayBeBound: boolean }} writer */
+  #follows(writer) {
+    return writer === this || (writer.mayBeBound && this.mayBeBound)
+  }
+
+  /**
+   * Passes a write on when the earlier ones are, and the table can take it.
+   * @param {Write} write
+   * @param {Update | undefined} update
+   * @param {number | undefined} time
+   */
+  #hold(write, update, time) {
+    const { configs, topic } = this.#replica
+    const earlier = [...this.#held]
+    const passed = (async () => {
+      // Writes that wait together share one time limit.
+      if (!configs.isWritable) await this.#open()
+      for (const [writer, turn] of earlier) if (this.#follows(writer)) await turn
+      if (update) return this.#passUpdate(write, update, time)
+      while (!this.#isReady) await this.#getReady()
+      return this.#pass(write, time)
+    })()
+
+    // One that fails early must not let the later ones overtake the earlier ones.
+    const turn = passed.catch(() => earlier.find(([writer]) => writer === this)?.[1])
+    this.#held.set(this, turn)
+    turn.then(() => this.#held.get(this) === turn && this.#held.delete(this))
+    // The producer announces a write only when it gets it.
+    announceWrite(this.#shared.closed, topic, passed.then(({ ended }) => ended))
+    return passed
+  }
+
+  get #isReady() {
+    return this.#replica.configs.isWritable && (this.#lastProducer ?? this.#producer) === this.#producer
+  }
+
+  async #getReady() {
+    if (!this.#replica.configs.isWritable) return this.#open()
+    await this.#lastEnd
+    this.#lastProducer = undefined
+  }
+
+  #open() {
+    const { configs, topic } = this.#replica
+    const problem = `The write was not sent, because the table of '${topic}' has not loaded`
+    return (this.#opening ??= waitAtMost(DELIVERY_MS, problem, (waiting) => configs.prepareWrites(waiting)).finally(
+      () => (this.#opening = undefined),
+    ))
+  }
+
+  /**
+   * @param {Write} write
+   * @param {Update} update
+   * @param {number | undefined} time
+   */
+  async #passUpdate(write, update, time) {
+    if (!this.#session?.isOpen) this.#session = this.#openSession()
+    const session = this.#session
+    session.count++
+    /** @type {Promise<unknown>} */
+    let ended = Promise.resolve()
+    try {
+      await session.locked
+      while (!this.#isReady) await this.#getReady()
+      this.#compute(write, update)
+      const passed = this.#pass(write, time)
+      ended = passed.ended.catch(() => {})
+      return passed
+    } finally {
+      ended.then(() => this.#leave(session))
+    }
+  }
+
+  /** @returns {Session} */
+  #openSession() {
+    const replica = this.#replica
+    const problem = `The update was not sent, because the table of '${replica.topic}' was not free`
+    const locked = waitAtMost(DELIVERY_MS, problem, async (waiting) => {
+      // The view would show those writes in place of another tab's later update.
+      await this.#lastEnd
+      const release = await lockTable(replica.rows?.reader.topicId ?? replica.topic, waiting)
+      waiting.addEventListener('abort', release)
+      await replica.catchUp(waiting).catch((error) => {
+        release()
+        throw error
+      })
+      return release
+    })
+    const session = { isOpen: true, count: 0, locked }
+    const close = () => (session.isOpen = false)
+    locked.then(() => nextTask(close), close)
+    return session
+  }
+
+  /** @param {Session} session */
+  #leave(session) {
+    if (--session.count > 0) return
+    session.isOpen = false
+    session.locked.then((release) => release()).catch(() => {})
+  }
+
+  /**
+   * Runs an update on the row under it, unless it has run on that one.
+   * @param {Write} write
+   * @param {Update} update
+   */
+  #compute(write, update) {
+    const replica = this.#replica
+    const row = replica.view.rows.decoded.get(write.key)
+    const stored = () => replica.rows?.storedAt(write.key) ?? (row === undefined ? null : packed(encoded(replica.decode, row)))
+    const under = replica.under(write)
+    const seen = under ? under.value : stored()
+    if (write.value !== undefined && write.seen === seen) return
+    Object.assign(write, { value: update(seen), seen })
+    replica.refresh(write.key)
+  }
+
+  /**
+   * Hands a write to the producer. `ended` resolves when the logs have it, and the view has read them.
+   * @param {Write} write
+   * @param {number | undefined} time
+   */
+  #pass(write, time) {
+    const replica = this.#replica
+    const { key, isChange, value = null } = write
+    const { table, journal } = replica
+    const producer = (this.#lastProducer = this.#producer)
+    write.isPassed = true
+
+    // The journal must not get a change that the topic refuses. If the topic takes it after all, the sender finds it.
+    const isJournaled = isChange && table && replica.configs.fits(key, sendable(value))
+    const change = { key, value, timestamp: time ?? Date.now(), base: isJournaled ? this.#baseOf(write) : null }
+    const event = isJournaled ? journal?.write(table.binding, change) : undefined
+    const headers = isChange ? event && { [CHANGE_HEADER]: event.id } : NOT_UPSTREAM
+    const ended = this.#store(store(replica, producer, { key, value, headers, timestamp: time }), event)
+    this.#lastEnd = ended.catch(() => {})
+    return { ended }
+  }
+
+  /**
+   * The server's row that the user has seen. Undefined if the write follows another change.
+   * @param {Write} write
+   */
+  #baseOf(write) {
+    const under = this.#replica.under(write)
+    if (!under) return this.#replica.rows?.storedAt(write.key)
+    return under.status === 'synced' ? under.value : undefined
+  }
+
+  /**
+   * A change is stored if either log has it.
+   * @param {ReturnType<typeof store>} storing
+   * @param {{ id: string, stored: Promise<unknown> } | undefined} event
+   */
+  async #store(storing, event) {
+    const journaled = event?.stored.catch(() => {})
+    let stored
+    try {
+      stored = await storing
+    } catch (error) {
+      await journaled
+      if (event && this.#replica.table?.knows(event.id)) return
+      throw error
+    } finally {
+      this.unstoredCount--
+    }
+    await this.#readBack.of(stored)
+    await journaled
   }
 
   /**
@@ -84,101 +301,6 @@ export class Writer {
   }
 
   end() {
-    this.#producer.disconnect({ force: true }).catch(() => {})
+    this.#ownProducer.disconnect({ force: true }).catch(() => {})
   }
-
-  /**
-   * @param {string} key
-   * @param {string | Uint8Array | null} value
-   * @param {boolean} upstream
-   * @returns {Promise<Stored>}
-   */
-  async #store(key, value, upstream) {
-    const follower = this.#follower
-    this.unstoredCount++
-    try {
-      // Held writes await the same promise, so they go on in the order of their calls.
-      if (this.#heldCount > 0 || !follower.isWritable) {
-        if (this.#heldCount++ === 0) this.#opening = this.#open()
-        try {
-          await this.#opening
-        } finally {
-          this.#heldCount--
-        }
-      }
-
-      const reader = /** @type {Reader} */ (follower.reader)
-      const { nextOffsets } = reader
-      const message = { key, value, timestamp: reader.timestampFor(key), headers: upstream ? undefined : NOT_UPSTREAM }
-      const [{ partition, baseOffset }] = await this.#producer.send({ topic: this.#topic, messages: [message] })
-
-      // An offset that the reader had passed before the send belongs to a new topic of the same name.
-      const offset = Number(baseOffset)
-      if (!reader.isLoaded || offset < nextOffsets[partition]) return { partition, offset }
-      if (value === null) await this.#purge(reader, key, partition)
-      return { reader, partition, offset }
-    } finally {
-      this.unstoredCount--
-    }
-  }
-
-  /**
-   * Deletes a key in its former partitions, whose rows would come back when compaction removes the tombstone. With the
-   * timestamp 0, these tombstones hide no record of another partition.
-   * @param {Reader} reader
-   * @param {string} key
-   * @param {number} current the partition that has the tombstone
-   */
-  async #purge(reader, key, current) {
-    const messages = reader
-      .formerPartitions(key)
-      .filter((partition) => partition !== current)
-      .map((partition) => ({ key, value: null, partition, timestamp: 0, headers: NOT_UPSTREAM }))
-    if (messages.length > 0) await this.#producer.send({ topic: this.#topic, messages })
-  }
-
-  #open() {
-    const problem = `The write was not sent, because the table of '${this.#topic}' has not loaded`
-    return waitAtMost(DELIVERY_MS, problem, (waiting) => this.#follower.prepareWrites(waiting))
-  }
-
-  /** @param {Stored} stored */
-  #show({ reader, partition, offset }) {
-    if (!this.#group || this.#group.reader !== reader) {
-      /** @type {Group['ends']} */
-      const ends = new Map()
-      this.#group = { reader, ends, shown: inMicrotask(() => this.#readBack(reader, ends)) }
-    }
-    const { ends, shown } = this.#group
-    ends.set(partition, Math.max(offset + 1, ends.get(partition) ?? 0))
-    return shown
-  }
-
-  /**
-   * @param {Reader | undefined} reader
-   * @param {Group['ends']} ends
-   */
-  #readBack(reader, ends) {
-    this.#group = null
-    const problem = `The write is stored, but the table of '${this.#topic}' has not read it`
-    return waitAtMost(this.#shared.client.requestTimeoutMs, problem, (waiting) => {
-      const catchUp = () => this.#follower.catchUp(waiting)
-      const places = Array.from(ends, ([partition, offset]) => ({ partition, offset }))
-      return reader ? reader.reach(places, waiting).catch(catchUp) : catchUp()
-    })
-  }
-}
-
-/**
- * Rejects if `work` takes longer than `ms`, and then aborts its signal.
- * @param {number} ms
- * @param {string} problem
- * @param {(waiting: AbortSignal) => Promise<void>} work
- */
-export function waitAtMost(ms, problem, work) {
-  const waiting = new AbortController()
-  return within(ms, work(waiting.signal), () => {
-    waiting.abort()
-    return new KafkaJSTimeout(`${problem} within ${ms} ms. A broker may be down, or a transaction open.`)
-  })
 }

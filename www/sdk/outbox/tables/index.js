@@ -1,2 +1,2 @@
 // The outbox of tables: see docs/dev/sync.md.
-export { RecordOutbox as TableOutbox } from '../record-outbox.js'
+export { TableOutbox } from './table-outbox.js'

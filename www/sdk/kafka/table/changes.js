@@ -1,0 +1,200 @@
+// The events of the journal, and the state that they add up to. It does no I/O, so every thread gets the same state from
+// the same log. docs/dev/sync.md has the invariants. Each record's value is one event as JSON, with `version: 1`.
+import { TableChanges } from './table-changes.js'
+
+/** @import { Packed } from './encoding.js' */
+/** @import { Binding, Change, SavedTable, Written } from './table-changes.js' */
+
+export const VERSION = 1
+/** The distance between changes that are put between two others. */
+const SMALL_STEP = 2 ** -20
+
+/**
+ * What a sender does. The second item is the table's name.
+ * @typedef {['advance', string, positions: number[]]
+ *   | ['row', string, key: string, value?: Packed]
+ *   | ['take', string, change: Written]
+ *   | ['place', string, id: string, offset: number]
+ *   | ['release', string, key: string]
+ *   | ['cursor', string, cursor: NonNullable<TableChanges['cursor']>]
+ *   | ['hold', string, hold: TableChanges['hold']]
+ *   | ['try', string, id: string]
+ *   | ['fail', string, id: string, error: NonNullable<Change['error']>]
+ *   | ['accept', string, id: string, isAnswered: boolean]} Action
+ */
+
+/**
+ * Tables' writes of one moment. A change's id is the event's, a dot and its index.
+ * @typedef {[table: number, key: string, value: Packed, timestamp: number, base?: Packed]} WrittenRow
+ * @typedef {{ type: 'write', tables: [topic: string, topicId: string][], changes: WrittenRow[] }} Write
+ *
+ * @typedef {{ type: 'bind', binding: Binding, actions: Action[] }} Bind replaces a table's part, unless it has that topic
+ * @typedef {{ type: 'move', binding: Binding }} Move keeps a table's part for the topic that a restore has written
+ * @typedef {{ type: 'step', after: [topic: string, turn: string][], actions: Action[] }} Step
+ * @typedef {{ type: 'decide', topic: string, change: string, action: 'retry' | 'cancel' }} Decide
+ * @typedef {{ type: 'checkpoint', at: number, lastPlace: number, tables: SavedTable[] }} Checkpoint `at`: the offset that
+ *   it gets if no event comes between
+ * @typedef {Write | Bind | Move | Step | Decide | Checkpoint} Event
+ */
+
+/** The state of the journal. */
+export class Changes {
+  /** @type {Map<string, TableChanges>} */
+  tables = new Map()
+  lastPlace = 0
+
+  /** @param {Checkpoint} checkpoint */
+  static from({ lastPlace, tables }) {
+    const restored = new Map(tables.map((saved) => [saved.binding.topic, TableChanges.from(saved)]))
+    return Object.assign(new Changes(), { lastPlace, tables: restored })
+  }
+
+  /**
+   * @param {number} at
+   * @returns {Checkpoint}
+   */
+  checkpoint(at) {
+    return { type: 'checkpoint', at, lastPlace: this.lastPlace, tables: [...this.tables.values()].map((t) => t.toJSON()) }
+  }
+
+  /**
+   * A table's part, if it is for the topic with this id.
+   * @param {string} topic
+   * @param {string | null | undefined} topicId
+   */
+  of(topic, topicId) {
+    const table = this.tables.get(topic)
+    return table && table.binding.topicId === topicId ? table : undefined
+  }
+
+  /** @param {Event & { id: string }} event */
+  apply(event) {
+    if (event.type === 'write') this.#write(event.id, event)
+    else if (event.type === 'step') this.#step(event.id, event)
+    else if (event.type === 'decide') this.#decide(event.id, event)
+    else if (event.type === 'bind') this.#bind(event.id, event)
+    else if (event.type === 'move') this.#move(event.id, event)
+  }
+
+  /**
+   * @param {string} round
+   * @param {Write} event
+   */
+  #write(round, { tables, changes }) {
+    const bound = tables.map(([topic, topicId]) => this.of(topic, topicId))
+    for (const [index, [at, key, value, timestamp, base]] of changes.entries()) {
+      const id = `${round}.${index}`
+      const table = bound[at]
+      // The sender may have taken it from the topic already.
+      if (!table || table.byId.has(id) || table.recent.has(id)) continue
+      const place = (this.lastPlace = Math.floor(this.lastPlace) + 1)
+      table.add({ id, key, value, base, timestamp, round, place, tries: 0, offset: undefined, error: undefined })
+    }
+  }
+
+  /**
+   * @param {string} id
+   * @param {Bind} event
+   */
+  #bind(id, { binding, actions }) {
+    if (String(this.of(binding.topic, binding.topicId)?.binding.starts) === String(binding.starts)) return
+    const table = new TableChanges(binding, id)
+    table.placedTo = this.lastPlace
+    this.tables.set(binding.topic, table)
+    this.#act([table], actions)
+  }
+
+  /**
+   * @param {string} id
+   * @param {Move} event
+   */
+  #move(id, { binding }) {
+    const table = this.tables.get(binding.topic)
+    if (table) Object.assign(table, { binding, epoch: id, turn: id })
+  }
+
+  /**
+   * @param {string} id
+   * @param {Step} event
+   */
+  #step(id, { after, actions }) {
+    if (after.some(([topic, turn]) => this.tables.get(topic)?.turn !== turn)) return
+    const tables = after.flatMap(([topic]) => this.tables.get(topic) ?? [])
+    for (const table of tables) table.turn = id
+    this.#act(tables, actions)
+  }
+
+  /**
+   * @param {TableChanges[]} tables those of the sender
+   * @param {Action[]} actions
+   */
+  #act(tables, actions) {
+    for (const action of actions) {
+      const table = /** @type {TableChanges} */ (this.tables.get(action[1]))
+      if (action[0] === 'advance') table.binding.positions = action[2]
+      else if (action[0] === 'row') table.setRow(action[2], action[3])
+      else if (action[0] === 'take') this.#take(tables, table, action[2])
+      else if (action[0] === 'release') table.release(action[2])
+      else if (action[0] === 'cursor') table.cursor = action[2]
+      else if (action[0] === 'hold') table.hold = action[2]
+      else {
+        const change = table.byId.get(action[2])
+        if (change && action[0] === 'place') place(table, change, action[3])
+        if (!change || change.error) continue
+        if (action[0] === 'try') table.countTry(change)
+        if (action[0] === 'fail') table.fail(change, action[3])
+        if (action[0] === 'accept') reviveBehind(tables, table.accept(change, action[3]))
+      }
+    }
+    for (const table of tables) table.sort()
+  }
+
+  /**
+   * Adds a change that only the topic has. It goes ahead of those whose records are not absorbed yet, which are later.
+   * @param {TableChanges[]} tables
+   * @param {TableChanges} table
+   * @param {Written} written
+   */
+  #take(tables, table, written) {
+    const change = { ...written, place: Math.max(...tables.map(({ placedTo }) => placedTo)) + SMALL_STEP }
+    const first = table.entryOf(change)?.changes[0]
+    // A later write has replaced the failed change that this one would have replaced.
+    const isReplaced = first?.isCorrection && first.offset === undefined && first.tries === 0
+    if (isReplaced || table.knows(change.id)) return
+    table.placedTo = change.place
+    this.lastPlace = Math.max(this.lastPlace, change.place)
+    table.add(change)
+  }
+
+  /**
+   * @param {string} id
+   * @param {Decide} event
+   */
+  #decide(id, { topic, change: changeId, action }) {
+    const table = this.tables.get(topic)
+    const change = table?.byId.get(changeId)
+    if (!table || !change?.error) return
+    if (action === 'retry') table.retry(change)
+    else table.remove(change)
+    table.remember(id)
+  }
+}
+
+/**
+ * @param {TableChanges} table
+ * @param {Change} change
+ * @param {number} offset of its record in the topic
+ */
+function place(table, change, offset) {
+  change.offset = offset
+  table.placedTo = Math.max(table.placedTo, change.place)
+}
+
+/**
+ * @param {TableChanges[]} tables
+ * @param {number} place that of an accepted correction
+ */
+function reviveBehind(tables, place) {
+  if (place === Infinity) return
+  for (const table of tables) for (const change of [...table.failed]) if (change.place > place) table.revive(change)
+}

@@ -1,0 +1,311 @@
+// One table's part of the journal: its unsent changes, and the server's rows under them.
+
+/** @import { Packed } from './encoding.js' */
+/** @import { PlainError } from '../../outbox/errors.js' */
+
+/** How many ids of finished changes and decisions are kept. A change's record in the topic may be read after its end. */
+const RECENT_MAX = 256
+
+/**
+ * A change as an event brings it.
+ * @typedef {object} Written
+ * @property {string} id
+ * @property {string | null} key null for a producer's record without one
+ * @property {Packed} value
+ * @property {Packed | undefined} [base] undefined while it rests on an earlier change
+ * @property {number} timestamp
+ * @property {number | undefined} [offset] of its record, once that is absorbed
+ * @property {[name: string, value: Packed | Packed[]][] | undefined} [headers]
+ * @property {string | undefined} [round] the id of the event with which a table has written it
+ * @property {number} tries
+ */
+
+/**
+ * @typedef {object} Standing
+ * @property {number} place in the order of all tables' changes
+ * @property {PlainError | undefined} [error] set while it is failed
+ * @property {boolean | undefined} [isCorrection] it has replaced a failed change
+ * @property {PlainError | undefined} [lastRefusal] set while it is sent once more after a correction
+ *
+ * @typedef {Written & Standing} Change
+ */
+
+/**
+ * A key that the journal holds.
+ * @typedef {object} Entry
+ * @property {Packed | undefined} server undefined until the sender has looked it up in the topic
+ * @property {Change[]} changes in order
+ */
+
+/**
+ * The topic for which a table's part counts.
+ * @typedef {{ topic: string, topicId: string, starts: number[], positions: number[] }} Binding
+ */
+
+/**
+ * @typedef {Pick<TableChanges, 'binding' | 'epoch' | 'turn' | 'cursor' | 'hold' | 'placedTo'> & { changes: Change[],
+ *   rows: [string, Packed][], recent: string[] }} SavedTable
+ */
+
+/**
+ * The server's row of a key, as far as it is known.
+ * @param {Entry} entry
+ */
+export const serverRowOf = ({ server, changes }) => (server === undefined ? (changes[0]?.base ?? null) : server)
+
+/**
+ * @param {Change} a
+ * @param {Change} b
+ */
+export const byPlace = (a, b) => a.place - b.place
+
+/** Only changes.js calls the methods that change it. */
+export class TableChanges {
+  /** @type {Map<string, Change>} */
+  byId = new Map()
+
+  /**
+   * The changes by their places.
+   * @type {Set<Change>}
+   */
+  order = new Set()
+
+  /** @type {Map<string, Entry>} */
+  entries = new Map()
+
+  /**
+   * The keys of the entries without a change.
+   * @type {Set<string>}
+   */
+  settled = new Set()
+
+  /** @type {Set<Change>} */
+  failed = new Set()
+
+  /**
+   * The waiting changes that were sent without success.
+   * @type {Set<Change>}
+   */
+  failing = new Set()
+
+  /** @type {Set<string>} */
+  recent = new Set()
+
+  /**
+   * The keys that have changed since the journal has told its listeners.
+   * @type {Set<string>}
+   */
+  touched = new Set()
+
+  /** Counts what changes the list of failed changes. */
+  failuresVersion = 0
+  /** @type {import('../../outbox/tables/puller.js').Cursors | undefined} */
+  cursor
+  /** @type {import('../../outbox/hold.js').StoredHold | null} */
+  hold = null
+  /** The highest place of a change whose record is absorbed. */
+  placedTo = 0
+  #lastPlace = 0
+  #isSorted = true
+
+  /**
+   * @param {Binding} binding
+   * @param {string} epoch the id of the event that has bound it
+   */
+  constructor(binding, epoch) {
+    this.binding = binding
+    this.epoch = epoch
+    /** The id of the sender's last event. */
+    this.turn = epoch
+  }
+
+  /** @param {SavedTable} saved */
+  static from({ binding, epoch, changes, rows, recent, ...fields }) {
+    const table = Object.assign(new TableChanges(binding, epoch), fields, { recent: new Set(recent) })
+    for (const [key, value] of rows) table.setRow(key, value)
+    for (const change of changes) table.#insert(change)
+    return table
+  }
+
+  /** @returns {SavedTable} */
+  toJSON() {
+    const { binding, epoch, turn, cursor, hold, placedTo } = this
+    /** @type {SavedTable['rows']} */
+    const rows = []
+    for (const [key, { server }] of this.entries) if (server !== undefined) rows.push([key, server])
+    return { binding, epoch, turn, cursor, hold, placedTo, changes: [...this.order], rows, recent: [...this.recent] }
+  }
+
+  /**
+   * True if the journal has, or has lately had, the change with this id.
+   * @param {string} id
+   */
+  knows(id) {
+    return this.byId.has(id) || this.recent.has(id) || this.recent.has(id.slice(0, id.lastIndexOf('.')))
+  }
+
+  /** @param {string} id */
+  remember(id) {
+    this.recent.delete(id)
+    if (this.recent.add(id).size > RECENT_MAX) this.recent.delete(/** @type {string} */ (this.recent.keys().next().value))
+  }
+
+  /** @param {Change} change */
+  entryOf({ key }) {
+    return key === null ? undefined : this.entries.get(key)
+  }
+
+  /**
+   * The server's row on which a change rests, if it is sent now.
+   * @param {Change} change
+   */
+  baseOf(change) {
+    const entry = this.entryOf(change)
+    if (!entry) return null
+    const { base } = entry.changes[0]
+    return base === undefined ? serverRowOf(entry) : base
+  }
+
+  /** @param {Change} change */
+  add(change) {
+    const first = this.entryOf(change)?.changes[0]
+    if (first?.error) this.#replace(first, change)
+    else this.#insert(change)
+  }
+
+  /** @param {Change} change */
+  #insert(change) {
+    this.byId.set(change.id, change)
+    this.order.add(change)
+    this.#isSorted &&= change.place > this.#lastPlace
+    this.#lastPlace = Math.max(this.#lastPlace, change.place)
+    if (change.key !== null) {
+      const { changes, server } = this.#hold(change.key)
+      if (changes.length === 0 && change.base === undefined) change.base = server
+      if (changes.push(change) > 1 && !this.#isSorted) changes.sort(byPlace)
+      this.settled.delete(change.key)
+    }
+    this.#list(change)
+  }
+
+  /** Restores the order after changes were added ahead of others. */
+  sort() {
+    if (!this.#isSorted) this.order = new Set([...this.order].sort(byPlace))
+    this.#isSorted = true
+  }
+
+  /** @param {string} key */
+  #hold(key) {
+    let entry = this.entries.get(key)
+    if (!entry) this.entries.set(key, (entry = { server: undefined, changes: [] }))
+    return entry
+  }
+
+  /**
+   * Gives the place and the base of a failed change to a later one.
+   * @param {Change} slot
+   * @param {Written} later
+   */
+  #replace(slot, { id, value, timestamp, offset, headers, round, tries }) {
+    this.byId.delete(slot.id)
+    this.remember(slot.round ?? slot.id)
+    const standing = { isCorrection: true, error: undefined, lastRefusal: undefined }
+    this.byId.set(id, Object.assign(slot, { id, value, timestamp, offset, headers, round, tries }, standing))
+    this.#list(slot)
+  }
+
+  /**
+   * Brings the lists up to date with a change.
+   * @param {Change} change
+   */
+  #list(change, isOpen = true) {
+    if (this.failed.delete(change) || change.error) this.failuresVersion++
+    this.failing.delete(change)
+    if (isOpen && change.error) this.failed.add(change)
+    else if (isOpen && change.tries > 0) this.failing.add(change)
+    if (change.key !== null) this.touched.add(change.key)
+  }
+
+  /** @param {Change} change */
+  remove(change) {
+    this.byId.delete(change.id)
+    this.order.delete(change)
+    this.remember(change.round ?? change.id)
+    this.#list(change, false)
+
+    const entry = this.entryOf(change)
+    if (!entry || change.key === null) return
+    entry.server = serverRowOf(entry)
+    entry.changes.splice(entry.changes.indexOf(change), 1)
+    if (entry.changes.length === 0) this.settled.add(change.key)
+  }
+
+  /**
+   * @param {string} key
+   * @param {Packed | undefined} value undefined confirms the base of the key's first change
+   */
+  setRow(key, value) {
+    const entry = this.#hold(key)
+    const [first] = entry.changes
+    entry.server = value === undefined ? serverRowOf(entry) : value
+    if (!first) this.settled.add(key)
+    else if (first.base === undefined) first.base = entry.server
+    if (first?.error) this.failuresVersion++
+    this.touched.add(key)
+  }
+
+  /** @param {string} key */
+  release(key) {
+    if (!this.settled.delete(key)) return
+    this.entries.delete(key)
+    this.touched.add(key)
+  }
+
+  /** @param {Change} change */
+  countTry(change) {
+    change.tries++
+    this.#list(change)
+  }
+
+  /**
+   * @param {Change} change
+   * @param {PlainError} error
+   */
+  fail(change, error) {
+    const next = this.entryOf(change)?.changes[1]
+    if (next) {
+      this.remove(next)
+      return this.#replace(change, next)
+    }
+    Object.assign(change, { error, lastRefusal: undefined })
+    this.#list(change)
+  }
+
+  /**
+   * Also ends the earlier changes of the key, which this one has overtaken. Returns the place behind which failed
+   * changes get another chance, or Infinity.
+   * @param {Change} change
+   * @param {boolean} isAnswered true if the entry has the server's answer
+   */
+  accept(change, isAnswered) {
+    const entry = this.entryOf(change)
+    const ended = entry ? entry.changes.slice(0, entry.changes.indexOf(change) + 1) : [change]
+    for (const one of ended) this.remove(one)
+    if (entry && !isAnswered) entry.server = change.value
+    if (entry?.changes[0]) entry.changes[0].base = entry.server
+    return ended.length > 1 || change.isCorrection ? ended[0].place : Infinity
+  }
+
+  /** @param {Change} change a failed one, which keeps its base */
+  revive(change) {
+    Object.assign(change, { lastRefusal: change.error, error: undefined, isCorrection: undefined })
+    this.#list(change)
+  }
+
+  /** @param {Change} change a failed one */
+  retry(change) {
+    const entry = this.entryOf(change)
+    Object.assign(change, { base: entry && serverRowOf(entry), error: undefined, tries: 0 })
+    this.#list(change)
+  }
+}

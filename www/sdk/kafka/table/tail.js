@@ -1,0 +1,125 @@
+// The records of a bound table's topic that the sender has yet to absorb into the journal.
+import { UPSTREAM_HEADER } from '../../base/index.js'
+
+/** @import { KafkaMessage } from '../../index.js' */
+/** @import { Packed } from './encoding.js' */
+/** @import { TableChanges } from './table-changes.js' */
+
+/** The header with the id of a change that a table has also written to the journal. */
+export const CHANGE_HEADER = '__change'
+export const NOT_UPSTREAM = { [UPSTREAM_HEADER]: 'false' }
+/** The headers of a server's row that the sender has copied from the journal. */
+export const COPY = { ...NOT_UPSTREAM, [CHANGE_HEADER]: 'copy' }
+
+/**
+ * @typedef {object} TailRecord
+ * @property {'change' | 'row' | 'copy'} kind
+ * @property {string | undefined} id that of `CHANGE_HEADER`
+ * @property {string | null} key
+ * @property {Packed} value
+ * @property {Packed | undefined} before the key's value before it; undefined if compaction may have removed that
+ * @property {number} partition
+ * @property {number} offset
+ * @property {number} timestamp
+ * @property {KafkaMessage['headers'] | undefined} headers those of a change, unless the journal has it
+ */
+
+/** @param {KafkaMessage} message */
+export function kindOf({ headers }) {
+  if (String(headers[UPSTREAM_HEADER]) !== 'false') return 'change'
+  return String(headers[CHANGE_HEADER]) === COPY[CHANGE_HEADER] ? 'copy' : 'row'
+}
+
+/** The tail of one binding, as one reader has seen it. */
+export class Tail {
+  /**
+   * By partition.
+   * @type {TailRecord[][]}
+   */
+  partitions = []
+
+  /**
+   * The changes that the journal lacks.
+   * @type {Set<TailRecord>}
+   */
+  untaken = new Set()
+
+  /**
+   * Those among them that a table has written. Their events are probably on their way.
+   * @type {Set<TailRecord>}
+   */
+  awaited = new Set()
+
+  /**
+   * Each key's last change, if the journal lacks it.
+   * @type {Map<string, TailRecord>}
+   */
+  lastChanges = new Map()
+
+  /**
+   * Each key's last server's row.
+   * @type {Map<string, TailRecord>}
+   */
+  lastRows = new Map()
+
+  /** @param {TableChanges} table */
+  constructor(table) {
+    this.table = table
+    this.epoch = table.epoch
+  }
+
+  get isEmpty() {
+    return this.partitions.every((records) => records.length === 0)
+  }
+
+  /**
+   * @param {number} partition
+   * @param {KafkaMessage} message
+   * @param {Pick<TailRecord, 'key' | 'value' | 'before'>} row
+   */
+  add(partition, message, { key, value, before }) {
+    const offset = Number(message.offset)
+    if (offset < (this.table.binding.positions[partition] ?? 0)) return
+    const kind = kindOf(message)
+    const id = message.headers[CHANGE_HEADER]?.toString()
+    const isUntaken = kind === 'change' && !(id && this.table.knows(id))
+    const headers = isUntaken ? message.headers : undefined
+    /** @type {TailRecord} */
+    const record = { kind, id, key, value, before, partition, offset, timestamp: Number(message.timestamp), headers }
+
+    while (this.partitions.length <= partition) this.partitions.push([])
+    this.partitions[partition].push(record)
+    if (isUntaken) this.untaken.add(record)
+    if (isUntaken && id) this.awaited.add(record)
+    if (key === null) return
+    if (kind === 'row') this.lastRows.set(key, record)
+    else if (isUntaken) this.lastChanges.set(key, record)
+    else if (kind === 'change') this.lastChanges.delete(key)
+  }
+
+  /**
+   * Forgets what the journal has by now, and returns the keys that this concerns.
+   * @param {TableChanges} table a later state of the same binding
+   */
+  follow(table) {
+    this.table = table
+    const known = [...this.awaited].filter(({ id }) => table.knows(/** @type {string} */ (id)))
+    const passed = this.partitions.flatMap((records, partition) => {
+      const position = table.binding.positions[partition] ?? 0
+      const first = records.findIndex(({ offset }) => offset >= position)
+      return records.splice(0, first < 0 ? records.length : first)
+    })
+
+    const keys = []
+    for (const record of known.concat(passed)) {
+      this.untaken.delete(record)
+      this.awaited.delete(record)
+      const { key, kind } = record
+      const last = kind === 'row' ? this.lastRows : this.lastChanges
+      if (key === null || last.get(key) !== record) continue
+      last.delete(key)
+      keys.push(key)
+    }
+    return keys
+  }
+}

@@ -1,0 +1,125 @@
+// Binds an outbox's tables to the journal, and checks before each request that their topics are still the same.
+import { CHANGES_TOPIC, ConfigResourceTypes, DAY_MS } from '../../base/index.js'
+import { EVENT_BYTES_MAX, KEEP, RETENTIONS, eventText, ownConfigs, replicationFactorOf } from '../../kafka/index.js'
+import { adopt } from './adoption.js'
+
+/** @import { Admin } from '../../kafka/admin/admin.js' */
+/** @import { Replica } from '../../kafka/table/replica.js' */
+/** @import { Host } from '../upstream.js' */
+/** @import { Tables } from './tables.js' */
+
+const { TOPIC } = ConfigResourceTypes
+/** A producer's deletion is sent even if no outbox runs for this long. */
+const TOMBSTONES = { name: 'delete.retention.ms', value: String(90 * DAY_MS) }
+
+/**
+ * The offsets of a topic, by partition.
+ * @param {Admin} admin
+ * @param {string} topic
+ * @param {'logStart' | 'lastStable'} at
+ */
+async function offsetsOf(admin, topic, at) {
+  /** @type {number[]} */
+  const offsets = []
+  for (const { partition, offset } of await admin.listOffsets({ topic, at })) offsets[partition] = Number(offset)
+  return offsets
+}
+
+/**
+ * Resolves when a replica has loaded, and its topic is a table's that keeps its records.
+ * @param {Admin} admin
+ * @param {Replica} replica
+ * @param {AbortSignal} signal
+ */
+export async function prepare(admin, { topic, configs }, signal) {
+  await configs.prepareWrites(signal)
+  const own = await ownConfigs(admin, TOPIC, topic)
+  const configEntries = RETENTIONS.filter((name) => own[name] !== '-1').map((name) => ({ name, value: '-1' }))
+  if (!(TOMBSTONES.name in own)) configEntries.push(TOMBSTONES)
+  if (configEntries.length > 0) await admin.alterConfigs({ resources: [{ type: TOPIC, name: topic, configEntries }] })
+}
+
+/**
+ * Resolves when all tables are bound, and have what was stored before the call. Events can't replace its questions,
+ * because they may arrive after a deletion has resolved.
+ * @param {Host} host
+ * @param {Tables} tables
+ * @param {AbortSignal} signal
+ */
+export async function confirm(host, tables, signal) {
+  const { journal, replicas } = tables
+  await tables.localWrites()
+  for (;;) {
+    const [, ...starts] = await Promise.all([
+      journal.catchUp(signal),
+      ...replicas.map((replica) => catchUp(host.admin, replica, signal)),
+    ])
+    signal.throwIfAborted()
+    if (!journal.topicId) await createJournal(host.admin, replicas[0].topic)
+    else {
+      const binds = replicas.flatMap((replica, at) => {
+        const found = starts[at]
+        return found && isUnbound(replica, found) ? bind(host, replica, found, signal) : []
+      })
+      await Promise.all(binds)
+      const isCaughtUp = starts.every(Boolean) && replicas.every(({ isBehind }) => !isBehind)
+      if (binds.length === 0 && isCaughtUp && tables.areBound) return
+    }
+  }
+}
+
+/**
+ * Resolves with the topic's id and the starts of its partitions, or with nothing if the replica has another reader now.
+ * @param {Admin} admin
+ * @param {Replica} replica
+ * @param {AbortSignal} signal
+ */
+async function catchUp(admin, replica, signal) {
+  const { topic, follower, configs } = replica
+  if (!configs.isWritable) await configs.prepareWrites(signal)
+  const { reader } = follower
+  const [starts, ends] = await Promise.all([offsetsOf(admin, topic, 'logStart'), offsetsOf(admin, topic, 'lastStable')])
+  // A reset holds requests back, so it can lie between two answers. The topic's id therefore comes last.
+  const places = ends.map((offset, partition) => ({ partition, offset }))
+  await follower.withReader(async (current) => current === reader ? reader.reach(places, signal) : undefined, signal)
+  if (!reader?.topicId || reader.hasEnded) return undefined
+  return { topicId: reader.topicId, starts }
+}
+
+/**
+ * True if the journal has no part for the topic, or one whose records have all been deleted since.
+ * @param {Replica} replica
+ * @param {{ topicId: string, starts: number[] }} found
+ */
+function isUnbound({ topic, journal }, { topicId, starts }) {
+  const binding = journal?.state.of(topic, topicId)?.binding
+  if (!binding) return true
+  const hasMoved = starts.some((start, at) => start > (binding.starts[at] ?? 0))
+  return hasMoved && starts.every((start, at) => start >= (binding.positions[at] ?? 0))
+}
+
+/**
+ * @param {Host} host
+ * @param {Replica} replica
+ * @param {{ topicId: string, starts: number[] }} found
+ * @param {AbortSignal} signal
+ */
+async function bind(host, replica, found, signal) {
+  const { topic, journal } = replica
+  await prepare(host.admin, replica, signal)
+  const { positions, actions } = await adopt(host, { topic, ...found })
+  signal.throwIfAborted()
+  await journal?.append(eventText({ type: 'bind', binding: { topic, ...found, positions }, actions }).text)
+}
+
+/**
+ * @param {Admin} admin
+ * @param {string} source the journal gets as many replicas as this topic has
+ */
+async function createJournal(admin, source) {
+  const configEntries = [...KEEP, { name: 'max.message.bytes', value: String(EVENT_BYTES_MAX) }]
+  const replicationFactor = await replicationFactorOf(admin, source)
+  const topics = [{ topic: CHANGES_TOPIC, numPartitions: 1, replicationFactor, configEntries }]
+  // A topic that is deleted again would never get leaders.
+  await admin.createTopics({ topics, waitForLeaders: false })
+}

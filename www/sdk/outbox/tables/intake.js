@@ -1,0 +1,157 @@
+// Absorbs the tails of the topics into the journal, and releases the keys whose rows the topics have.
+import { serverRowOf } from '../../kafka/index.js'
+import { sleep } from '../../platform/index.js'
+import { nameOf } from '../letters.js'
+import { confirm } from './binding.js'
+import { takenOf } from './records.js'
+
+/** @import { Action } from '../../kafka/table/changes.js' */
+/** @import { Packed } from '../../kafka/table/encoding.js' */
+/** @import { TableChanges } from '../../kafka/table/table-changes.js' */
+/** @import { TailRecord } from '../../kafka/table/tail.js' */
+/** @import { Host } from '../upstream.js' */
+/** @import { Tables } from './tables.js' */
+
+/** How long the sender waits for the event of a table's record before it takes the record, and each pause, in ms. */
+const EVENT_WAIT_MS = 3000
+const POLL_MS = 5
+/** One step takes about this many characters of records. */
+const STEP_LENGTH = 4 << 20
+
+/**
+ * One table's part of a step.
+ * @typedef {object} Part
+ * @property {TableChanges} table
+ * @property {import('../../kafka/table/rows.js').Rows} rows
+ * @property {number[]} positions
+ * @property {Map<string, { server: Packed | undefined, isHeld: boolean }>} keys the server's rows after the records
+ */
+
+/**
+ * Resolves when the journal has all that the topics had at the call.
+ * @param {Host} host
+ * @param {Tables} tables
+ * @param {AbortSignal} signal
+ * @returns {Promise<(topic: string, key: string | null) => boolean>} tells whether a server's row was among it
+ */
+export async function absorb(host, tables, signal) {
+  /** @type {Set<string>} */
+  const withRows = new Set()
+  for (;;) {
+    await confirm(host, tables, signal)
+    const { turns } = tables
+    const records = inOrder(tables)
+    await eventsOf(tables, signal)
+    if (!tables.areBound || String(turns) !== String(tables.turns)) continue
+
+    const { actions, count } = actionsFor(host, tables, records)
+    if (actions.length > 0 && !(await tables.step(actions, turns))) continue
+    for (const { topic, record } of records.slice(0, count)) if (record.kind === 'row') withRows.add(`${topic} ${record.key}`)
+    if (count === records.length) return (topic, key) => key !== null && withRows.has(`${topic} ${key}`)
+  }
+}
+
+/**
+ * The records of all tails by their timestamps, but those of a partition in its order.
+ * @param {Tables} tables
+ */
+function inOrder({ tails }) {
+  const all = tails.flatMap(({ table, partitions }) =>
+    partitions.flatMap((records) => {
+      let time = 0
+      return records.map((record) => ({ topic: table.binding.topic, record, time: (time = Math.max(time, record.timestamp)) }))
+    }),
+  )
+  return all.sort((a, b) => a.time - b.time)
+}
+
+/**
+ * Waits for the events of the tables' records that the tails have now. Only an event has a change's base and place.
+ * @param {Tables} tables
+ * @param {AbortSignal} signal
+ */
+async function eventsOf({ tails }, signal) {
+  const until = performance.now() + EVENT_WAIT_MS
+  for (const [awaited, records] of tails.map(({ awaited }) => /** @type {const} */ ([awaited, [...awaited]])))
+    for (const record of records)
+      while (awaited.has(record) && performance.now() < until && !signal.aborted) await sleep(POLL_MS, signal)
+  signal.throwIfAborted()
+}
+
+/**
+ * The step for the first of these records, and their number.
+ * @param {Host} host
+ * @param {Tables} tables bound ones
+ * @param {ReturnType<typeof inOrder>} records
+ */
+function actionsFor({ clusterId }, { replicas }, records) {
+  const parts = new Map(
+    replicas.map(({ topic, table, rows }) => [
+      topic,
+      /** @type {Part} */ ({ table, rows, positions: [...(table?.binding.positions ?? [])], keys: new Map() }),
+    ]),
+  )
+  /** @type {Action[]} */
+  const actions = []
+  let count = 0
+  for (let length = 0; count < records.length && length < STEP_LENGTH; count++) {
+    const { topic, record } = records[count]
+    const part = /** @type {Part} */ (parts.get(topic))
+    const { kind, partition, offset, timestamp, key, value } = record
+    while (part.positions.length <= partition) part.positions.push(0)
+    part.positions[partition] = offset + 1
+    const row = key === null ? undefined : rowAfter(part, key, record)
+    length += 64 + (key?.length ?? 0) + (value?.length ?? 0) + (record.before?.length ?? 0)
+    if (kind !== 'change') continue
+
+    if (record.id && part.table.knows(record.id)) actions.push(['place', topic, record.id, offset])
+    else {
+      const id = record.id ?? `${clusterId}.${nameOf(topic, partition, { offset, timestamp: `${timestamp}` })}`
+      actions.push(['take', topic, { ...takenOf(id, record), base: row?.server ?? null }])
+      if (row) row.isHeld = true
+    }
+  }
+  for (const [topic, part] of parts) for (const action of closingActions(topic, part)) actions.push(action)
+  return { actions, count }
+}
+
+/**
+ * Brings the server's row of a key up to date with a record.
+ * @param {Part} part
+ * @param {string} key
+ * @param {TailRecord} record
+ */
+function rowAfter({ table, keys }, key, { kind, value, before }) {
+  const entry = table.entries.get(key)
+  const row = keys.get(key) ?? { server: entry?.server === undefined ? before : entry.server, isHeld: Boolean(entry) }
+  keys.set(key, row)
+  if (kind === 'row') row.server = value
+  // A copy that nothing calls for is a late one of an earlier sender.
+  if (kind === 'copy' && row.server !== undefined && row.server !== value) row.isHeld = true
+  // So is the record of a change that has ended.
+  if (kind === 'change' && row.server !== undefined) row.isHeld = true
+  return row
+}
+
+/**
+ * @param {string} topic
+ * @param {Part} part
+ * @returns {Generator<Action>}
+ */
+function* closingActions(topic, { table, rows, positions, keys }) {
+  if (String(positions) !== String(table.binding.positions)) yield ['advance', topic, positions]
+  for (const [key, { server, isHeld }] of keys) {
+    const entry = table.entries.get(key)
+    if (!isHeld || (entry?.server !== undefined && entry.server === server)) continue
+    const isAsExpected = server === undefined || (entry && serverRowOf(entry) === server)
+    yield isAsExpected ? ['row', topic, key] : ['row', topic, key, server]
+  }
+
+  if (table.settled.size === 0) return
+  const later = rows.tail?.partitions.flatMap((records, at) => records.filter(({ offset }) => offset >= (positions[at] ?? 0)))
+  const laterKeys = new Set(later?.map(({ key }) => key))
+  for (const key of table.settled) {
+    const server = keys.has(key) ? keys.get(key)?.server : table.entries.get(key)?.server
+    if (server === rows.storedAt(key) && !laterKeys.has(key)) yield ['release', topic, key]
+  }
+}

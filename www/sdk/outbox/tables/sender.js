@@ -1,0 +1,233 @@
+// Sends the tables' changes in order, and decides what a failure means for the first one.
+import { KafkaJSError, TabmqOptionError, isRejection } from '../../base/index.js'
+import { judge } from '../../delivery/index.js'
+import { serverRowOf } from '../../kafka/index.js'
+import { plainError } from '../errors.js'
+import { POLICY, backoffMs } from '../request.js'
+import { callWithin } from './call.js'
+import { absorb } from './intake.js'
+import { Pause } from './pause.js'
+import { Probes } from './probes.js'
+import { upstreamRecordOf } from './records.js'
+
+/** @import { Action } from '../../kafka/table/changes.js' */
+/** @import { Item } from './tables.js' */
+/** @typedef {import('../../delivery/answer.js').Failure & { isOffline?: boolean }} Failure */
+
+/** After this many tries a change is stuck, and may be at fault itself. */
+const STUCK_TRIES = 5
+const NOT_FOUND = 404
+const GONE = 410
+const PRECONDITION_FAILED = 412
+/** After these refusals the server may have another row, which the user should see. */
+const CONFLICTS = [409, GONE, PRECONDITION_FAILED]
+/** These statuses are about the session, never about a change. */
+const OF_SESSION = [401, 429]
+
+/** The sends of one term. */
+export class Sender {
+  #parts
+  #puller
+  #pause
+  #probes
+  /** The most changes of the next request. It shrinks after a failure, to find the change at fault. */
+  #size
+  /** The change that the pause is for, and how often it has paused. */
+  #paused = { id: '', count: 0 }
+  /** How often the pause was ended early. */
+  #wakes = 0
+  /** @type {{ ids: string[], ending: AbortController } | undefined} */
+  #running
+
+  /** @type {Error | null} */
+  error = null
+
+  /**
+   * @param {import('./term.js').Parts} parts
+   * @param {import('./puller.js').Puller | undefined} puller
+   */
+  constructor(parts, puller) {
+    this.#parts = parts
+    this.#puller = puller
+    this.#pause = new Pause(parts.changed, parts.signal)
+    this.#probes = new Probes(parts)
+    this.#size = this.#sizeMax
+    parts.signal.addEventListener('abort', () => this.#running?.ending.abort(parts.signal.reason))
+  }
+
+  get #sizeMax() {
+    const { mixKeys, maxRecords } = this.#parts.host.options
+    return mixKeys ? maxRecords : 1
+  }
+
+  /** True also if a producer has written a change, which may be the first one. */
+  get isDue() {
+    return this.#isHeadDue || this.#parts.tables.tails.some(({ untaken, awaited }) => untaken.size > awaited.size)
+  }
+
+  get #isHeadDue() {
+    const { head } = this.#parts.tables
+    if (!head) return false
+    return !this.#pause.isOn || head.change.id !== this.#paused.id || this.#probes.haveNews(head.change.id)
+  }
+
+  wake() {
+    this.#wakes++
+    this.#pause.end()
+  }
+
+  /** Ends a request whose changes were deleted. */
+  checkRunning() {
+    if (this.#running && !this.#running.ids.some((id) => this.#parts.tables.find(id)))
+      this.#running.ending.abort(new KafkaJSError('These changes were deleted, or another tab has sent them'))
+  }
+
+  async run() {
+    const { host, tables, signal } = this.#parts
+    await absorb(host, tables, signal)
+    if (!this.#isHeadDue || !this.#parts.maySend()) return
+    const batch = this.#nextBatch()
+    const { id } = batch[0].change
+    const wakes = this.#wakes
+    this.#probes.noteTry()
+    const failure = await this.#request(batch)
+    if (!failure) return void (this.#size = Math.min(this.#sizeMax, 2 * this.#size))
+
+    const isRefused = isRejection(failure.error)
+    if (batch.length > 1 && !failure.isOffline && !failure.waitMs) this.#size = isRefused ? Math.ceil(batch.length / 2) : 1
+    const goesOn = batch.length > 1 ? isRefused : !failure.isOffline && (await this.#resolve(id, failure))
+    // A wake during the request may stand for a login, or for the network.
+    if (goesOn || wakes !== this.#wakes) return
+    this.#paused = { id, count: this.#paused.id === id ? this.#paused.count + 1 : 1 }
+    this.#pause.begin(backoffMs(host.options.retry, Math.max(this.#paused.count, tables.find(id)?.change.tries ?? 0)))
+  }
+
+  /** A second change of a row needs the answer to the first one. */
+  #nextBatch() {
+    /** @type {Item[]} */
+    const batch = []
+    for (const item of this.#parts.tables.waiting()) {
+      const first = item.table.entryOf(item.change)?.changes[0] ?? item.change
+      if (first !== item.change || batch.push(item) === this.#size) break
+    }
+    return batch
+  }
+
+  /**
+   * Makes one request, and stores its result. Resolves with nothing if the server has accepted the changes.
+   * @param {Item[]} batch
+   * @returns {Promise<Failure | undefined>}
+   */
+  async #request(batch) {
+    const { host, tables, hold, network, signal, showError } = this.#parts
+    const { send, timeout } = host.options
+    const records = batch.map((item) => upstreamRecordOf(item, item.table.baseOf(item.change)))
+    const sent = batch.map(({ table, change: { id, key } }) => ({ topic: table.binding.topic, id, key }))
+    const isOverRow = batch.some(({ table, change }) => rowOf({ table, change }) !== table.baseOf(change))
+    const wasOffline = network.track()
+    const ending = new AbortController()
+    signal.throwIfAborted()
+    this.#running = { ids: sent.map(({ id }) => id), ending }
+    const verdict = await callWithin((signal) => judge(() => send(records, { signal }), POLICY), timeout, ending.signal)
+      .finally(() => (this.#running = undefined))
+
+    if (verdict === 'accepted') {
+      const isAnswered = await absorb(host, tables, signal)
+      /** @type {Action[]} */
+      const accepts = sent.map(({ topic, id, key }) => ['accept', topic, id, isAnswered(topic, key)])
+      return this.#delivered(accepts, isOverRow ? this.#puller?.rewind() : undefined)
+    }
+
+    /** @type {Action[]} */
+    const tries = sent.map(({ topic, id }) => ['try', topic, id])
+    if (verdict === 'unknown') {
+      await this.#store(tries)
+      // The request may have worked, so a retry could repeat it for ever.
+      const stopped = `The outbox of '${host.options.topics.join(', ')}' has stopped, and keeps its records`
+      const error = new TabmqOptionError('send', `must return the server's response, or true. ${stopped}`)
+      host.crash(error)
+      throw error
+    }
+
+    const { error, isAnswer, waitMs = 0 } = verdict
+    const isOffline = wasOffline() && !isAnswer && !isRejection(error)
+    // A server that is down causes only one warning.
+    host.log[this.error?.message === error.message ? 'info' : 'warn'](`Not sent: ${error.message}`, { ...sent[0], error })
+    this.error = error
+    hold.extend(waitMs)
+    /** @type {Action[]} */
+    const holds = waitMs > 0 ? host.options.topics.map((topic) => ['hold', topic, hold.current]) : []
+    showError()
+    if (!isOffline) await this.#store([...tries, ...holds])
+    return { ...verdict, isOffline }
+  }
+
+  /**
+   * @param {Action[]} accepts
+   * @param {Action[]} [others]
+   */
+  async #delivered(accepts, others = []) {
+    this.error = null
+    this.#parts.showError()
+    await this.#store([...accepts, ...others], () => this.#parts.host.count('delivered', accepts.length))
+    return undefined
+  }
+
+  /**
+   * Stores a result. The last step of the tab that has sent before may come between.
+   * @param {Action[]} actions
+   * @param {() => void} [stored]
+   */
+  async #store(actions, stored) {
+    const { tables, signal } = this.#parts
+    signal.throwIfAborted()
+    if ((await tables.step(actions)) || (tables.areBound && (await tables.step(actions)))) stored?.()
+  }
+
+  /**
+   * Decides about a change that has failed alone. Resolves with false if it is to be sent again after a pause.
+   * @param {string} id
+   * @param {Failure} failure
+   */
+  async #resolve(id, { error, status = 0 }) {
+    const { host, tables, hold } = this.#parts
+    const item = tables.find(id)
+    if (!item) return true
+    const { topic } = item.table.binding
+    const { value, tries, lastRefusal } = item.change
+    const base = item.table.baseOf(item.change)
+    const isRefused = isRejection(error)
+    const isStuck = tries >= STUCK_TRIES && !isRefused && !hold.current && !OF_SESSION.includes(status)
+    const isOvertaken = isStuck && this.#probes.hasOvertaken(id)
+    if (isStuck && !isOvertaken && (await this.#probes.run(id, (other) => this.#request([other])))) return true
+
+    // While a deployment answers 404 to everything, that says nothing about the row.
+    const isMissing = status === NOT_FOUND && value === null
+    const isInConflict = isRefused && CONFLICTS.includes(status) && rowOf(item) === base
+    const isKnownGone = value === null && (status === GONE || (isMissing && isOvertaken))
+    const hasPulled = !isKnownGone && (isInConflict || isMissing || isStuck) && (await this.#puller?.pullAll())
+    const now = tables.find(id)
+    if (!now) return true
+    const isGone = rowOf(now) === null && (hasPulled || (base !== null && (isRefused || status === NOT_FOUND)))
+
+    if (isKnownGone || (value === null && isGone && (isMissing || isStuck || status === PRECONDITION_FAILED))) {
+      await this.#delivered([['accept', topic, id, false]])
+      return true
+    }
+    const isHopeless = isOvertaken || (isStuck && isGone && base !== null) || (lastRefusal && (lastRefusal.status ?? 0) === status)
+    if (!isRefused && !isHopeless && tries <= (host.options.retry.retries ?? Infinity)) return false
+
+    host.log.warn(`A change has failed: ${error.message}`, { topic, id, tries, error })
+    await this.#store([['fail', topic, id, plainError(error)]], () => host.count('deadLetters', 1))
+    return true
+  }
+}
+
+/**
+ * The server's present row under a change.
+ * @param {Item} item
+ */
+export function rowOf({ table, change }) {
+  const entry = table.entryOf(change)
+  return entry ? serverRowOf(entry) : null
+}

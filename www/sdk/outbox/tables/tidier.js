@@ -1,0 +1,112 @@
+// What the sender does between requests: it brings the topics up to date, commits, and shortens the journal.
+import { CHANGES_TOPIC } from '../../base/index.js'
+import { COPY, EVENT_BYTES_MAX, eventText, store } from '../../kafka/index.js'
+import { finishAdoption } from './adoption.js'
+import { absorb } from './intake.js'
+
+/** @import { TableChanges } from '../../kafka/table/table-changes.js' */
+
+/** A state of up to this many characters gets a checkpoint in each round. A larger one, when the log has doubled. */
+const SMALL_STATE = 64 << 10
+
+/** The tidying of one term. */
+export class Tidier {
+  #parts
+
+  /**
+   * The positions of each binding's last commit, as text.
+   * @type {Map<string, string>}
+   */
+  #committed = new Map()
+
+  /** The journal at the last look at its state, and the length of that. */
+  #measured = { size: 0, length: 0, count: 0 }
+
+  /** @param {import('./term.js').Parts} parts */
+  constructor(parts) {
+    this.#parts = parts
+  }
+
+  get hasWork() {
+    const { tables } = this.#parts
+    const isUntidy = (/** @type {TableChanges} */ table) =>
+      table.settled.size > 0 || !this.#committed.has(table.epoch) || this.#isCommitDue(table) || this.#hasOldHold(table)
+    return tables.tails.some(({ isEmpty }) => !isEmpty) || tables.all.some(isUntidy) || this.#isCheckpointDue
+  }
+
+  /** @param {TableChanges} table */
+  #isCommitDue({ epoch, binding, byId, failed }) {
+    return byId.size === failed.size && this.#committed.get(epoch) !== String(binding.positions)
+  }
+
+  /** @param {TableChanges} table */
+  #hasOldHold({ hold }) {
+    return hold !== null && this.#parts.hold.current === null
+  }
+
+  get #entryCount() {
+    const tables = [...this.#parts.tables.journal.state.tables.values()]
+    return tables.reduce((sum, { byId, settled }) => sum + byId.size + settled.size, 0)
+  }
+
+  get #isCheckpointDue() {
+    const { size, hasEvents } = this.#parts.tables.journal.fold
+    const last = this.#measured
+    if (!hasEvents) return false
+    return last.length < SMALL_STATE || size > last.size + last.length || this.#entryCount < last.count / 2
+  }
+
+  async run() {
+    const { host, tables, election, signal } = this.#parts
+    await absorb(host, tables, signal)
+    if (await this.#copyRows()) await absorb(host, tables, signal)
+
+    const lifted = tables.all.filter((table) => this.#hasOldHold(table))
+    if (lifted.length > 0) await tables.step(lifted.map(({ binding }) => ['hold', binding.topic, null]))
+
+    for (const table of tables.all) {
+      const { epoch, binding } = table
+      if (!this.#committed.has(epoch)) {
+        await finishAdoption(host, binding, (offsets) => election.commit(binding, offsets))
+        this.#committed.set(epoch, '')
+      }
+      if (!this.#isCommitDue(table)) continue
+      const { positions } = binding
+      await election.commit(binding, positions)
+      this.#committed.set(epoch, String(positions))
+    }
+    if (this.#isCheckpointDue) await this.#checkpoint()
+  }
+
+  /** Resolves with true if a topic lacked some of the server's rows. */
+  async #copyRows() {
+    const { tables } = this.#parts
+    const copies = tables.replicas.flatMap((replica) => {
+      const { table, rows } = replica
+      return [...(table?.settled ?? [])].flatMap((key) => {
+        const value = table?.entries.get(key)?.server ?? null
+        return value === rows?.storedAt(key) ? [] : store(replica, tables.journal.producer, { key, value, headers: COPY })
+      })
+    })
+    const failure = (await Promise.allSettled(copies)).find((result) => result.status === 'rejected')
+    if (failure) throw failure.reason
+    return copies.length > 0
+  }
+
+  async #checkpoint() {
+    const { host, tables } = this.#parts
+    const { journal } = tables
+    const { fold, topicId } = journal
+    const { next, size } = fold
+    const { text } = eventText(fold.state.checkpoint(next))
+    this.#measured = { size, length: text.length, count: this.#entryCount }
+    // While changes only pile up, a checkpoint would be as long as the log.
+    const isShorter = text.length < SMALL_STATE || 2 * text.length < size
+    if (!topicId || !isShorter || 3 * text.length > EVENT_BYTES_MAX) return
+
+    const offset = await journal.append(text)
+    if (offset !== next) return
+    this.#measured.size = text.length
+    await host.admin.deleteTopicRecords({ topic: CHANGES_TOPIC, partitions: [{ partition: 0, offset }] }, topicId)
+  }
+}
