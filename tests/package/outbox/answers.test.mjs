@@ -39,8 +39,8 @@ test('a record leaves the topic only when the server has accepted or refused it'
     ['waits', 407],
     ['waits', 511, HTML, PAGE],
     ['waits', 413, { 'retry-after': '60' }],
-    ...[403, 404, 405, 410, 415, 431].map((status) => /** @type {[string, number]} */ (['waits', status])),
-    ...[400, 409, 413, 422].map((status) => /** @type {[string, number]} */ (['dead', status])),
+    ...[403, 404, 405, 415, 431].map((status) => /** @type {[string, number]} */ (['waits', status])),
+    ...[400, 409, 410, 412, 413, 422].map((status) => /** @type {[string, number]} */ (['dead', status])),
   ]
   const post = await serve(t, (_, response, path) => {
     const [, status, headers, body = ''] = cases[Number(path.slice(1))] ?? ['', 404]

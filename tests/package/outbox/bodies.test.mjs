@@ -7,10 +7,11 @@ import { test } from 'node:test'
 import { request as undici } from 'undici'
 import { RejectError } from '../../../www/sdk/base/errors.js'
 import { judge } from '../../../www/sdk/delivery/answer.js'
+import { plainError } from '../../../www/sdk/outbox/errors.js'
+import { POLICY } from '../../../www/sdk/outbox/request.js'
 import { until } from '../../support/node.mjs'
 import { PAGE, serve } from '../../support/apps/outbox.mjs'
 
-const POLICY = { name: 'send', isFinal: (status) => [400, 409, 422].includes(status) }
 const JSON_TYPE = 'application/json'
 const ERRORS = [{ message: 'Not authenticated' }]
 const REFUSAL = JSON.stringify({ errors: ERRORS })
@@ -225,4 +226,60 @@ test("the body inside a library's result counts, and the server's reason is kept
   const cycle = { error: null }
   cycle.data = cycle
   assert.equal(await outcome(() => cycle), 'accepted')
+})
+
+test("an error has the server's status and body, whether the response is returned or thrown", async (t) => {
+  const large = 'x'.repeat(70_000)
+  const cases = [
+    [412, REFUSAL, { errors: ERRORS }],
+    [401, REFUSAL, { errors: ERRORS }],
+    [422, 'No such folder', 'No such folder'],
+    [500, 'Out of order', 'Out of order'],
+    [404, '', undefined],
+    [400, large, undefined],
+    [503, JSON.stringify({ large }), undefined],
+  ]
+  const address = await addressOf(t, (response, at) => {
+    const [status, body] = cases[at]
+    response.writeHead(status).write(body.slice(0, 5))
+    setTimeout(() => response.end(body.slice(5)), 5)
+  })
+  const thrown = async (url) => Promise.reject(await fetch(url))
+  const ky = async (url) => Promise.reject(Object.assign(new Error('Failed'), { response: await fetch(url) }))
+  for (const [name, client] of Object.entries({ ...CLIENTS, thrown, ky }))
+    for (const [at, [status, , body]] of cases.entries()) {
+      const { error } = await judge(() => client(address + at), POLICY)
+      assert.deepEqual([error.status, error.body], [status, body], `${name} ${status}`)
+    }
+})
+
+test('a failure does not wait long for its body', { timeout: 10_000 }, async (t) => {
+  const address = await addressOf(t, (response, path) =>
+    response.writeHead(Number(path)).write(path === '500' ? '{' : 'No'),
+  )
+  const check = async (client, status) => {
+    const { error } = await judge(() => client(address + status), POLICY)
+    assert.deepEqual([error.status, error.body, error instanceof RejectError], [status, undefined, status === 422])
+  }
+  await Promise.all(Object.values(STREAMING).flatMap((client) => [check(client, 500), check(client, 422)]))
+})
+
+test("a program's error keeps its fields, and any error can be stored", async () => {
+  const errorOf = async (error, policy = POLICY) => (await judge(() => Promise.reject(error), policy)).error
+  const failed = (fields) => Object.assign(new Error('No'), { response: new Response('Why', { status: 401 }) }, fields)
+
+  const own = await errorOf(failed({ status: 'mine', body: null }))
+  assert.deepEqual([own.status, own.body], ['mine', null])
+  const frozen = Object.freeze(failed())
+  assert.equal(await errorOf(frozen), frozen)
+  assert.deepEqual(Object.keys(await errorOf(failed(), { ...POLICY, explains: false })), ['response'])
+
+  const stored = (error) => JSON.parse(JSON.stringify(plainError(error)))
+  assert.deepEqual(stored(await errorOf(failed())), { message: 'No', status: 401, body: 'Why' })
+  const circle = {}
+  circle.self = circle
+  for (const body of [circle, 1n, () => {}, 'é'.repeat(40_000)])
+    assert.deepEqual(stored(failed({ status: 1.5, body })), { message: 'No' })
+  assert.deepEqual(stored(Object.defineProperty(failed(), 'body', { get: assert.fail })), { message: 'No' })
+  assert.deepEqual(stored(null), { message: 'null' })
 })

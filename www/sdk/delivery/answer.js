@@ -2,6 +2,7 @@
 // throws. In doubt, they count as not accepted: the server can recognize a duplicate by its id, but deleted work is
 // lost. docs/browser/outbox.md has the rules.
 import { RejectError, isRejection, messageOf, tagOf } from '../base/index.js'
+import { storableBody } from './body.js'
 import { isError, isList, isObject, nestedOutcomes } from './nested.js'
 import { isPage } from './page.js'
 import { HttpResponse } from './response.js'
@@ -30,6 +31,7 @@ const REASON_LENGTH_MAX = 1000
  * @typedef {Object} Policy
  * @property {string} name the name of the program's function, for errors
  * @property {(status: number) => boolean} isFinal true if no retry can help after this status
+ * @property {boolean} [explains] gives each error the `status` and the `body` of the server's answer
  */
 
 /**
@@ -44,7 +46,7 @@ export async function judge(run, policy, seen) {
     const result = await run()
     return isObject(result) ? await judgeObject(result, policy, seen) : judgePrimitive(result)
   } catch (error) {
-    return failureOfThrown(error)
+    return judgeThrown(error, policy)
   }
 }
 
@@ -64,31 +66,33 @@ function judgePrimitive(result) {
  * @returns {Promise<Verdict>}
  */
 async function judgeObject(result, policy, seen = new Set()) {
-  if (isError(result)) return failureOfThrown(result)
+  if (isError(result)) return judgeThrown(result, policy)
   if (isList(result)) return seen.has(result) ? 'unknown' : judgeAll([...result.values()], policy, seen.add(result))
 
   const response = HttpResponse.of(result)
   if (response) {
-    const failure = await failureOfResponse(response, result, policy, seen).finally(() => response.release())
+    const failure = await failureOfResponse(response, result, policy, seen)
+      .then((found) => found && explained(found, response, result, policy))
+      .finally(() => response.release())
     if (failure) return failure
     seen.add(result.response)
   }
 
   const { status, ok, error } = result
   // A result of Promise.allSettled.
-  if (status === 'rejected' && 'reason' in result) return failureOfThrown(result.reason)
+  if (status === 'rejected' && 'reason' in result) return judgeThrown(result.reason, policy)
   if (status === 'fulfilled' && 'value' in result) return judge(() => result.value, policy, seen)
   // Many libraries resolve with `{ data, error }` instead of throwing.
   // PHP's empty `error` is a list.
   if (error && typeof error !== 'function' && !(Array.isArray(error) && error.length === 0))
-    return failureOfThrown((error === true && reasonIn(result)) || error)
-  if (hasErrors(result)) return failureOfThrown(result.errors[0])
+    return judgeThrown((error === true && reasonIn(result)) || error, policy)
+  if (hasErrors(result)) return judgeThrown(result.errors[0], policy)
   if (ok === false) return { error: new Error(`The result has ok: false${suffixOf(reasonIn(result))}`) }
 
   // A library's `data` is the body that it has parsed.
   const isWrapper = error === null && 'data' in result
   const refusal = isWrapper || (response && result.response) ? await failureInBody(result.data, policy, seen) : null
-  if (refusal) return refusal
+  if (refusal) return response ? explained(refusal, response, result, policy) : refusal
 
   // What is nested can show a failure, but no acceptance: a field beside it may stand for a request that has failed.
   const nested = tagOf(result) === 'Object' && !HttpResponse.ofClient(result) ? nestedOutcomes(result, seen) : []
@@ -164,7 +168,7 @@ async function failureOfResponse(response, result, policy, seen) {
 
   let body
   try {
-    body = await response.body()
+    body = await response.body({ isExplanation: policy.explains && !isSuccess })
   } catch (error) {
     // Half an answer is none: the network or a stop has cut it off.
     const message = `${answered}, but its body can't be read: ${messageOf(error)}`
@@ -207,6 +211,47 @@ function reasonIn(value) {
 
 /** @param {string} reason */
 const suffixOf = (reason) => reason && `: ${reason.slice(0, REASON_LENGTH_MAX)}`
+
+/**
+ * Gives a failure's error the server's answer. The program's own fields stay, and so does a frozen error.
+ * @param {Failure} failure
+ * @param {HttpResponse} response
+ * @param {unknown} result the response, or the library's object or error around it
+ * @param {Policy} policy
+ */
+async function explained(failure, response, result, policy) {
+  if (!policy.explains || !response.status) return failure
+  const { error, status = response.status } = failure
+  const add = (/** @type {string} */ name, /** @type {unknown} */ value) =>
+    value === undefined || Reflect.get(error, name) !== undefined || Reflect.set(error, name, value)
+  try {
+    add('status', status)
+    add('body', (await response.explanation()) ?? parsedBodyIn(result))
+  } catch {
+    // A program's getters and setters may throw.
+  }
+  return failure
+}
+
+/**
+ * Some libraries use the body up, and keep it as their result's `error` or their error's `data`.
+ * @param {unknown} result
+ */
+function parsedBodyIn(result) {
+  const { error, data } = Object(result)
+  const body = isError(result) ? data : error
+  return body && ['Object', 'Array', 'String'].includes(tagOf(body)) ? storableBody(body) : undefined
+}
+
+/**
+ * @param {unknown} value
+ * @param {Policy} policy
+ */
+async function judgeThrown(value, policy) {
+  const failure = failureOfThrown(value)
+  const response = failure.status && HttpResponse.of(value)
+  return response ? explained(failure, response, value, policy) : failure
+}
 
 /**
  * Turns a thrown value into a failure. It is retried whatever its status, unless it is a RejectError.

@@ -9,6 +9,9 @@ import { BEGINNING, HTML_TYPE } from './page.js'
 const BYTES_MAX = 1 << 20
 /** The longest wait for a body, in ms. */
 const WAIT_MS = 30_000
+/** A body that only explains a failure gets this long, in ms, and may have this many bytes. */
+export const EXPLANATION_MS = 1000
+const EXPLANATION_BYTES = 64 << 10
 const JSON_TYPE = /^[^;]*[/+]json\s*(;|$)/i
 /** Text that more bytes could make JSON. Blanks are trimmed first, because matching them here takes quadratic time. */
 const MAY_BE_JSON = /^([{["]|([-\d.]*|[tfn][a-z]{0,4})\s*$)/
@@ -17,6 +20,13 @@ const MAY_BE_JSON = /^([{["]|([-\d.]*|[tfn][a-z]{0,4})\s*$)/
  * @typedef {Object} Body
  * @property {string} text its beginning, or '' if it is JSON
  * @property {unknown} [json]
+ * @property {boolean} [isCut] true if more text may follow
+ */
+
+/**
+ * @typedef {object} Reading
+ * @property {number} [waitMs]
+ * @property {boolean} [isExplanation] reads on to the end of a short text
  */
 
 /**
@@ -29,25 +39,49 @@ const MAY_BE_JSON = /^([{["]|([-\d.]*|[tfn][a-z]{0,4})\s*$)/
  * Resolves with undefined if the body can't be seen. Rejects if it is late or cut off, because it may be a refusal.
  * @param {unknown} source text, bytes, a parsed value, a Node stream, or a web stream that may be used up
  * @param {string} type the Content-Type
+ * @param {Reading} [reading]
  * @returns {Promise<Body | undefined>}
  */
-export async function readBody(source, type) {
+export async function readBody(source, type, { waitMs = WAIT_MS, isExplanation = false } = {}) {
   if (typeof source === 'string') return parsed(source, type)
   if (ArrayBuffer.isView(source) || tagOf(source) === 'ArrayBuffer')
     return parsed(new TextDecoder().decode(/** @type {ArrayBuffer} */ (source)), type)
 
   /** @type {ReadableStream<Uint8Array> & Readable} */
   const stream = Object(tagOf(source) === 'Blob' ? /** @type {Blob} */ (source).stream() : source)
-  if (stream.readableFlowing === null)
-    return readStream((size) => peekNode(stream, size), type).catch((error) => {
-      stream.destroy()
+  /** @type {(peek: Peek, giveUp: () => void) => Promise<Body | undefined>} */
+  const read = async (peek, giveUp) => {
+    const body = await readStream(peek, type, waitMs).catch((error) => {
+      giveUp()
       throw error
     })
+    if (!isExplanation || !body?.isCut) return body
+    return (await inTime(readRest(peek), EXPLANATION_MS).catch(giveUp)) ?? body
+  }
+  if (stream.readableFlowing === null)
+    return read(
+      (size) => peekNode(stream, size),
+      () => void stream.destroy(),
+    )
   if (typeof stream.getReader !== 'function') return isParsed(source) ? { text: '', json: source } : undefined
 
   const reader = stream.getReader()
   // The cancel is deferred: if a clone is cancelled while Node's fetch aborts, fetch has an unhandled rejection.
-  return readStream(peekerOf(reader), type).finally(() => setTimeout(() => reader.cancel().catch(() => {})))
+  return read(peekerOf(reader), () => {}).finally(() => setTimeout(() => reader.cancel().catch(() => {})))
+}
+
+/**
+ * A copy of a body that can be stored and sent to other tabs, or undefined if it is too large or no JSON value.
+ * @param {unknown} body
+ * @returns {unknown}
+ */
+export function storableBody(body) {
+  try {
+    const json = JSON.stringify(body)
+    return new TextEncoder().encode(json).length > EXPLANATION_BYTES ? undefined : JSON.parse(json)
+  } catch {
+    return undefined
+  }
 }
 
 /** @param {unknown} value */
@@ -72,17 +106,35 @@ function parsed(text, type) {
 /**
  * @param {Peek} peek
  * @param {string} type
+ * @param {number} waitMs
  * @returns {Promise<Body | undefined>}
  */
-function readStream(peek, type) {
+function readStream(peek, type, waitMs) {
   // Server-sent events may be silent for ever.
   if (/^\s*text\/event-stream/i.test(type)) return Promise.resolve({ text: '' })
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(`It has not arrived within ${WAIT_MS} ms`)), WAIT_MS)
-    readEnough(peek, type)
-      .then(resolve, reject)
-      .finally(() => clearTimeout(timer))
+  return inTime(readEnough(peek, type), waitMs)
+}
+
+/**
+ * @template T
+ * @param {Promise<T>} reading
+ * @param {number} ms
+ * @returns {Promise<T>}
+ */
+const inTime = (reading, ms) =>
+  new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`It has not arrived within ${ms} ms`)), ms)
+    reading.then(resolve, reject).finally(() => clearTimeout(timer))
   })
+
+/**
+ * The whole of a text, if it is short.
+ * @param {Peek} peek
+ */
+async function readRest(peek) {
+  const bytes = await peek(EXPLANATION_BYTES + 1)
+  if (bytes === undefined || bytes.length > EXPLANATION_BYTES) return undefined
+  return { text: typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes) }
 }
 
 /**
@@ -97,7 +149,7 @@ async function readEnough(peek, type) {
     if (bytes.length < size) return parsed(text, type)
 
     const mayBePage = text.length < BEGINNING && (HTML_TYPE.test(type) || /^\s*</.test(text))
-    if (bytes.length > BYTES_MAX || !(mayBePage || MAY_BE_JSON.test(text.trimStart()))) return { text }
+    if (bytes.length > BYTES_MAX || !(mayBePage || MAY_BE_JSON.test(text.trimStart()))) return { text, isCut: true }
     size = Math.min(2 * bytes.length, BYTES_MAX + 1)
   }
 }

@@ -1,6 +1,6 @@
 // One shape for the HTTP responses of fetch, XMLHttpRequest, node:http, and the libraries on top of them. They are
 // recognized by their fields, because they may come from another realm or a polyfill.
-import { readBody } from './body.js'
+import { EXPLANATION_MS, readBody, storableBody } from './body.js'
 
 /** The time in which the program may begin to read a body, in ms. After that it would only block a connection. */
 const BODY_KEPT_MS = 1000
@@ -39,6 +39,8 @@ const jsonOf = new WeakMap()
 /** A response of any of these libraries, behind one interface. */
 export class HttpResponse {
   #response
+  /** @type {ReturnType<typeof readBody> | undefined} */
+  #reading
 
   /**
    * The response that a value is, or has as its `response`, as the errors of axios and ky do. Null for other values.
@@ -87,11 +89,20 @@ export class HttpResponse {
     return Boolean(finalUrl) && typeof config?.url === 'string' && !isAddressOf(String(finalUrl), config)
   }
 
-  /** Reads the body as far as is needed, and leaves it for the program. Rejects if it does not arrive. */
-  async body() {
-    const body = await readBody(this.#source(), this.header('content-type'))
+  /**
+   * Reads the body as far as is needed, and leaves it for the program. Rejects if it does not arrive.
+   * @param {import('./body.js').Reading} [reading]
+   */
+  async body(reading) {
+    const body = await (this.#reading ??= readBody(this.#source(), this.header('content-type'), reading))
     jsonOf.set(this.#response, body?.json)
     return body
+  }
+
+  /** The body as an error shows it: parsed, or as text. Undefined if it is empty, late or large. Never rejects. */
+  async explanation() {
+    const body = await this.body({ waitMs: EXPLANATION_MS, isExplanation: true }).catch(() => undefined)
+    return body && !body.isCut ? storableBody('json' in body ? body.json : body.text || undefined) : undefined
   }
 
   /** The JSON that `body` has found, also through another HttpResponse of the same response. */

@@ -1,5 +1,6 @@
 // The errors of an outbox, and how those of its server cross tabs and reloads.
-import { KafkaJSNonRetriableError, KafkaJSTimeout, RejectError, coded, isRejection } from '../base/index.js'
+import { KafkaJSNonRetriableError, KafkaJSTimeout, RejectError, coded, isRejection, messageOf } from '../base/index.js'
+import { storableBody } from '../delivery/index.js'
 
 /** @import { UpstreamError } from '../index.js' */
 
@@ -12,15 +13,24 @@ const MESSAGE_MAX = 10_000
  */
 
 /**
- * @param {UpstreamError} error
+ * Never throws, whatever a program has thrown.
+ * @param {unknown} error
  * @returns {PlainError}
  */
-export const plainError = (error) => ({
-  message: error.message.slice(0, MESSAGE_MAX),
-  isRefusal: isRejection(error) || undefined,
-  status: error.status,
-  body: error.body,
-})
+export function plainError(error) {
+  const message = messageOf(error).slice(0, MESSAGE_MAX)
+  try {
+    const { status, body } = Object(error)
+    return {
+      message,
+      isRefusal: isRejection(error) || undefined,
+      status: Number.isSafeInteger(status) ? status : undefined,
+      body: storableBody(body),
+    }
+  } catch {
+    return { message }
+  }
+}
 
 /**
  * @param {PlainError} plain

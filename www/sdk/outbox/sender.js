@@ -1,32 +1,17 @@
 // Calls the program's `send` function for the records that are due, and acts on its results.
-import {
-  KafkaJSError,
-  KafkaJSTimeout,
-  TabmqOptionError,
-  isRejection,
-  jittered,
-  retryDelay,
-  timeSlice,
-} from '../base/index.js'
+import { KafkaJSError, KafkaJSTimeout, TabmqOptionError, isRejection, timeSlice } from '../base/index.js'
 import { Network, isOffline, judge } from '../delivery/index.js'
 import { asking, nextTask, sleep } from '../platform/index.js'
 import { nameOf } from './letters.js'
 import { Mixer } from './mixer.js'
 import { copyOf } from './records.js'
+import { POLICY, backoffMs } from './request.js'
 import { Scheduler } from './scheduler.js'
 
 /** How long a stop waits for running requests, in ms. It can't wait for their end, because one may await the stop. */
 const STOP_MS = 2000
 /** A request that takes this many ms to fail has held up the other keys, just like one that times out. */
 const SLOW_FAILURE_MS = 1000
-/**
- * The statuses that refuse a record itself: Bad Request, Conflict, Content Too Large, Unprocessable Content. Any other
- * may be about the session or the endpoint, and would give up all records.
- */
-const RECORD_REFUSALS = [400, 409, 413, 422]
-
-/** @type {import('../delivery/answer.js').Policy} */
-const POLICY = { name: 'send', isFinal: (status) => RECORD_REFUSALS.includes(status) }
 
 /**
  * @typedef {import('../index.js').KafkaMessage} KafkaMessage
@@ -241,14 +226,15 @@ export class Sender {
   #pause(undelivered, shares, isFirstFailure = false) {
     if (this.#parts.signal.aborted || undelivered.left.aborted) return
     const [{ keyQueue, records }] = shares
+    const { retry } = this.#parts.options
     const isAlone = shares.length === 1 && records.length === 1
     const mixer = this.#mixerOf(undelivered)
     for (const share of shares) share.keyQueue.hasFailed = true
     if (!mixer || isAlone)
-      keyQueue.pause(this.#backoffMs(undelivered.triesOf(records[0]) + keyQueue.misses), this.schedule)
+      keyQueue.pause(backoffMs(retry, undelivered.triesOf(records[0]) + keyQueue.misses), this.schedule)
     // With a limit of retries, each record needs its own tries to reach it.
-    if (!isAlone || this.#parts.options.retry.retries === undefined)
-      mixer?.pause(isFirstFailure, (pauses) => this.#backoffMs(pauses), this.schedule)
+    if (!isAlone || retry.retries === undefined)
+      mixer?.pause(isFirstFailure, (pauses) => backoffMs(retry, pauses), this.schedule)
   }
 
   /**
@@ -325,14 +311,5 @@ export class Sender {
       this.#requests.delete(ending)
       undelivered.left.removeEventListener('abort', end)
     }
-  }
-
-  /**
-   * The pause after this many tries, in ms.
-   * @param {number} tries
-   */
-  #backoffMs(tries) {
-    const { initialRetryTime, maxRetryTime, multiplier, factor } = this.#parts.options.retry
-    return jittered(retryDelay(tries - 1, initialRetryTime, maxRetryTime, multiplier), factor)
   }
 }
