@@ -26,14 +26,14 @@ test('a table writes', { timeout: 120_000 }, async (t) => {
     return records
   }
 
-  await t.test('it has a row when put resolves, as other tables read it', async (t) => {
+  await t.test('it has a row when put is called, as other tables read it', async (t) => {
     const todos = tableOf(t, 'todos')
     const tea = { title: 'Tea', due: new Date(0) }
     const put = todos.put('7', tea)
     tea.title = 'changed after the call'
-    assert.equal(todos.get('7'), undefined)
-    await put
     const stored = { title: 'Tea', due: '1970-01-01T00:00:00.000Z' }
+    assert.deepEqual(todos.get('7'), stored)
+    await put
     assert.deepEqual([todos.get('7'), rowsOf(todos)], [stored, { 7: stored }])
 
     await todos.put('', false, { upstream: false })

@@ -38,8 +38,8 @@ test('a table begins with the latest values, and follows changes and deletions a
     seen.map(({ isReady, rows }) => [isReady, Object.fromEntries(rows)]),
     [
       [false, {}],
-      [true, { apples: 30, pears: 1 }],
-      [true, { pears: 1 }],
+      [true, { apples: 30 }],
+      [true, {}],
     ],
   )
   assert.equal(left.length, 1)

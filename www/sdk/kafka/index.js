@@ -34,7 +34,24 @@ export {
   watchRebalances,
   withPromptCommits,
 } from './consumer/index.js'
-export { CHANGE_HEADER, COPY, EVENT_BYTES_MAX, Fold, byPlace, encoded, eventText, kindOf, openReplicas, packed, recordOf, rowKeyOf, sendable, serverRowOf, store, unpacked } from './table/index.js'
+export {
+  CHANGE_HEADER,
+  COPY,
+  EVENT_BYTES_MAX,
+  Fold,
+  byPlace,
+  encoded,
+  eventText,
+  kindOf,
+  openReplicas,
+  packed,
+  recordOf,
+  rowKeyOf,
+  sendable,
+  serverRowOf,
+  store,
+  unpacked,
+} from './table/index.js'
 export { BatchReader, decodeBatches, inspectBatch } from './batches.js'
 export { Kafka } from './kafka.js'
 export { clientOf, lend } from './worker-client.js'

@@ -13,17 +13,20 @@
 //   lostTo       only if records below this offset were deleted before the outbox had read them: see losses.js
 //   letters      the dead-letter topic, without which the commit does not tell accepted records from refused ones
 //
+// Version 3 has no fields: it says that the topic is a table's, whose progress is in `__changes`.
 // Version 1 has neither `lostTo` nor `letters`.
 // Metadata without a version has only `upTo` and `tries`, or is empty. The releases that write such metadata read
 // these two fields whatever the version is, so a field whose meaning changes needs a new name.
 import { outboxGroupOf, parseCommitMetadata } from '../base/index.js'
-import { commitsOfLimit } from './compaction-limit.js'
 
 const VERSION = 2
+const TABLE_VERSION = 3
+
+/** The metadata that the outbox of a table commits. */
+export const TABLE_COMMIT = JSON.stringify({ version: TABLE_VERSION })
 
 /**
- * @typedef {{ offset: string, metadata: string | null, isLimit?: boolean }} CommittedOffset offset: '-1' if there is
- *   none. isLimit: the compaction limit stands in for it
+ * @typedef {{ offset: string, metadata: string | null }} CommittedOffset offset: '-1' if there is none
  * @typedef {Object} Progress
  * @property {number} upTo every record below this offset is accepted, or in `tries`
  * @property {Map<number, number>} tries how often each of these was sent, by offset, in order
@@ -43,19 +46,26 @@ export const noProgress = () => ({ upTo: 0, tries: new Map(), hold: null })
  */
 const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0
 
+/** @param {{ metadata?: string | null }} commit */
+export const isTableCommit = ({ metadata }) => metadata === TABLE_COMMIT
+
 /**
- * The commits of the outbox, by partition. Throws if one has an unknown version. If they were deleted or have expired,
- * the compaction limit stands in, or the delivered rows of a table would be sent again.
+ * Throws if the metadata has an unknown version.
+ * @param {CommittedOffset} commit
+ * @param {string} topic
+ */
+const fieldsOf = ({ metadata }, topic) => parseCommitMetadata(metadata, TABLE_VERSION, outboxGroupOf(topic))
+
+/**
+ * The commits of the outbox, by partition. Throws if one has an unknown version.
  * @param {import('../kafka/admin/admin.js').Admin} admin
  * @param {string} topic
  * @returns {Promise<Map<number, CommittedOffset>>}
  */
 export async function commitsOf(admin, topic) {
-  const groupId = outboxGroupOf(topic)
-  const topics = await admin.fetchOffsets({ groupId })
-  const partitions = topics.find((one) => one.topic === topic)?.partitions ?? (await commitsOfLimit(admin, topic))
-  // The metadata is parsed only to check its version.
-  for (const { metadata } of partitions) parseCommitMetadata(metadata, VERSION, groupId)
+  const topics = await admin.fetchOffsets({ groupId: outboxGroupOf(topic) })
+  const partitions = topics.find((one) => one.topic === topic)?.partitions ?? []
+  for (const commit of partitions) fieldsOf(commit, topic)
   return new Map(partitions.map(({ partition, ...committed }) => [partition, committed]))
 }
 
@@ -65,9 +75,7 @@ export async function commitsOf(admin, topic) {
  * @param {string} topic
  */
 export function letterTopicsOf(commits, topic) {
-  const fields = [...commits.values()].map(({ metadata }) =>
-    parseCommitMetadata(metadata, VERSION, outboxGroupOf(topic)),
-  )
+  const fields = [...commits.values()].map((commit) => fieldsOf(commit, topic))
   return new Set(fields.flatMap(({ letters }) => (typeof letters === 'string' ? [letters] : [])))
 }
 
@@ -78,10 +86,10 @@ export function letterTopicsOf(commits, topic) {
  * @param {{ topic: string, topicId: string }} current the topic as it exists now
  * @returns {Progress | null}
  */
-export function progressOf({ offset, metadata }, { topic, topicId }) {
-  const base = Number(offset)
+export function progressOf(committed, { topic, topicId }) {
+  const base = Number(committed.offset)
   if (base < 0) return noProgress()
-  const { upTo, tries, hold, lostTo, ...fields } = parseCommitMetadata(metadata, VERSION, outboxGroupOf(topic))
+  const { upTo, tries, hold, lostTo, ...fields } = fieldsOf(committed, topic)
   if ((fields.topicId ?? topicId) !== topicId) return null
 
   const entries = tries && typeof tries === 'object' ? Object.entries(tries) : null

@@ -54,7 +54,12 @@ export class Changes {
    * @returns {Checkpoint}
    */
   checkpoint(at) {
-    return { type: 'checkpoint', at, lastPlace: this.lastPlace, tables: [...this.tables.values()].map((t) => t.toJSON()) }
+    return {
+      type: 'checkpoint',
+      at,
+      lastPlace: this.lastPlace,
+      tables: [...this.tables.values()].map((t) => t.toJSON()),
+    }
   }
 
   /**

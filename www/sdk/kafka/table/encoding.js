@@ -24,7 +24,9 @@ const DEPTH_MAX = 1000
  * @param {Uint8Array} bytes
  */
 export function rowKeyOf(bytes) {
-  return utf8Text(bytes) ?? Array.from(bytes, (byte) => String.fromCharCode(byte < 0x80 ? byte : 0xdc00 + byte)).join('')
+  return (
+    utf8Text(bytes) ?? Array.from(bytes, (byte) => String.fromCharCode(byte < 0x80 ? byte : 0xdc00 + byte)).join('')
+  )
 }
 
 /**

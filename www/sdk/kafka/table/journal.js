@@ -86,7 +86,10 @@ function eventOf(value) {
  * @param {Event} event
  * @param {string} [id]
  */
-export const eventText = (event, id = randomText()) => ({ id, text: JSON.stringify({ version: VERSION, id, ...event }) })
+export const eventText = (event, id = randomText()) => ({
+  id,
+  text: JSON.stringify({ version: VERSION, id, ...event }),
+})
 
 /** The journal of one cluster. It is open while it has listeners. */
 export class Journal {
@@ -199,7 +202,9 @@ export class Journal {
     const [{ baseOffset }] = await this.producer.send({ topic: CHANGES_TOPIC, messages })
     const offset = Number(baseOffset)
     const catchUp = () => this.#follower.catchUp()
-    await (reader?.topicId && reader.isLoaded ? reader.reach([{ partition: 0, offset: offset + 1 }]).catch(catchUp) : catchUp())
+    await (reader?.topicId && reader.isLoaded
+      ? reader.reach([{ partition: 0, offset: offset + 1 }]).catch(catchUp)
+      : catchUp())
     return offset
   }
 

@@ -79,11 +79,15 @@ export class ReadBack {
   #wait(reader, ends) {
     this.#group = null
     const { topic, follower } = this.#replica
-    return waitAtMost(this.#timeoutMs, `The write is stored, but the table of '${topic}' has not read it`, (waiting) => {
-      const catchUp = () => follower.catchUp(waiting)
-      const places = Array.from(ends, ([partition, offset]) => ({ partition, offset }))
-      return reader ? reader.reach(places, waiting).catch(catchUp) : catchUp()
-    })
+    return waitAtMost(
+      this.#timeoutMs,
+      `The write is stored, but the table of '${topic}' has not read it`,
+      (waiting) => {
+        const catchUp = () => follower.catchUp(waiting)
+        const places = Array.from(ends, ([partition, offset]) => ({ partition, offset }))
+        return reader ? reader.reach(places, waiting).catch(catchUp) : catchUp()
+      },
+    )
   }
 }
 

@@ -147,7 +147,8 @@ export class TableChanges {
   /** @param {string} id */
   remember(id) {
     this.recent.delete(id)
-    if (this.recent.add(id).size > RECENT_MAX) this.recent.delete(/** @type {string} */ (this.recent.keys().next().value))
+    if (this.recent.add(id).size > RECENT_MAX)
+      this.recent.delete(/** @type {string} */ (this.recent.keys().next().value))
   }
 
   /** @param {Change} change */

@@ -38,7 +38,10 @@ export class TableTopic {
   fits(key, value) {
     const room = this.#maxBytes - OVERHEAD_BYTES
     // UTF-8 has at most three bytes for each unit of a string.
-    return 3 * (key.length + (value?.length ?? 0)) <= room || new Blob([key, /** @type {BlobPart} */ (value ?? '')]).size <= room
+    return (
+      3 * (key.length + (value?.length ?? 0)) <= room ||
+      new Blob([key, /** @type {BlobPart} */ (value ?? '')]).size <= room
+    )
   }
 
   create() {

@@ -141,7 +141,8 @@ export class Table {
    * @param {(row: unknown) => unknown} change
    */
   update = async (key, change) => {
-    if (typeof change !== 'function') throw new TabmqOptionError('change', 'must be a function that returns the new row')
+    if (typeof change !== 'function')
+      throw new TabmqOptionError('change', 'must be a function that returns the new row')
     // Each call gets a row of its own, so that it may change that in place.
     const rowOf = (/** @type {Packed} */ value) => this.#replica.view.decoded(key, value)
     await this.#write(key, (seen) => packed(encoded(this.#decode, change(rowOf(seen)))))
@@ -159,7 +160,10 @@ export class Table {
     await this.ready
     const problem = `The table of '${this.#topic}' has not caught up`
     const { requestTimeoutMs } = this.#shared.client
-    await asking(() => waitAtMost(requestTimeoutMs, problem, (waiting) => this.#replica.catchUp(waiting)), this.#ending.signal)
+    await asking(
+      () => waitAtMost(requestTimeoutMs, problem, (waiting) => this.#replica.catchUp(waiting)),
+      this.#ending.signal,
+    )
   }
 
   close = async () => {

@@ -1,6 +1,14 @@
 // Creates a table's topic, and keeps other clients from deleting its rows.
 import { COMPACTION_LIMIT, ConfigResourceTypes, TABLE_MARK } from '../../base/index.js'
-import { POLICY, RETENTIONS, askAllUntil, authorizedOperations, isCompacted, ownConfigs, topicConfigs } from '../admin/index.js'
+import {
+  POLICY,
+  RETENTIONS,
+  askAllUntil,
+  authorizedOperations,
+  isCompacted,
+  ownConfigs,
+  topicConfigs,
+} from '../admin/index.js'
 
 /** @import { Admin } from '../admin/admin.js' */
 
@@ -46,7 +54,8 @@ export async function protectRows(admin, topic, { writes, isExternal }) {
   const compacts = (isBlank || (isNew && COMPACTION_LIMIT in configs)) && writes
   const marks = configs[TABLE_MARK] !== 'true' && (writes || !isCompacted(configs))
   // Two requests, because Kafka does not know the mark.
-  const policy = compacts && may('AlterConfigs') && (await configure(admin, topic, COMPACT)) ? COMPACT.value : configs[POLICY]
+  const policy =
+    compacts && may('AlterConfigs') && (await configure(admin, topic, COMPACT)) ? COMPACT.value : configs[POLICY]
   if (marks && may('AlterConfigs')) await configure(admin, topic, MARK)
 
   const willExpire = /delete/.test(policy ?? '') && RETENTIONS.some((name) => Number(configs[name]) >= 0)

@@ -118,7 +118,9 @@ export class Writer {
 
   get #mustWait() {
     const isNewProducer = this.#lastProducer !== undefined && this.#lastProducer !== this.#producer
-    return !this.#replica.configs.isWritable || isNewProducer || [...this.#held.keys()].some((one) => this.#follows(one))
+    return (
+      !this.#replica.configs.isWritable || isNewProducer || [...this.#held.keys()].some((one) => this.#follows(one))
+    )
   }
 
   /** @param {{ mayBeBound: boolean }} writer */
@@ -149,7 +151,11 @@ export class Writer {
     this.#held.set(this, turn)
     turn.then(() => this.#held.get(this) === turn && this.#held.delete(this))
     // The producer announces a write only when it gets it.
-    announceWrite(this.#shared.closed, topic, passed.then(({ ended }) => ended))
+    announceWrite(
+      this.#shared.closed,
+      topic,
+      passed.then(({ storing }) => storing).catch(() => {}),
+    )
     return passed
   }
 
@@ -230,7 +236,8 @@ export class Writer {
   #compute(write, update) {
     const replica = this.#replica
     const row = replica.view.rows.decoded.get(write.key)
-    const stored = () => replica.rows?.storedAt(write.key) ?? (row === undefined ? null : packed(encoded(replica.decode, row)))
+    const stored = () =>
+      replica.rows?.storedAt(write.key) ?? (row === undefined ? null : packed(encoded(replica.decode, row)))
     const under = replica.under(write)
     const seen = under ? under.value : stored()
     if (write.value !== undefined && write.seen === seen) return
@@ -255,9 +262,10 @@ export class Writer {
     const change = { key, value, timestamp: time ?? Date.now(), base: isJournaled ? this.#baseOf(write) : null }
     const event = isJournaled ? journal?.write(table.binding, change) : undefined
     const headers = isChange ? event && { [CHANGE_HEADER]: event.id } : NOT_UPSTREAM
-    const ended = this.#store(store(replica, producer, { key, value, headers, timestamp: time }), event)
+    const storing = store(replica, producer, { key, value, headers, timestamp: time })
+    const ended = this.#store(storing, event)
     this.#lastEnd = ended.catch(() => {})
-    return { ended }
+    return { storing, ended }
   }
 
   /**

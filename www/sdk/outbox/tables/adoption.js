@@ -79,7 +79,8 @@ const hasLimit = async ({ admin }, topic) => COMPACTION_LIMIT in (await topicCon
  * @param {Host} host
  * @param {string} topic
  */
-const ownLetterTopic = ({ options }, topic) => (topic === options.topic ? options.deadLetterTopic : letterTopicOf(topic))
+const ownLetterTopic = ({ options }, topic) =>
+  topic === options.topic ? options.deadLetterTopic : letterTopicOf(topic)
 
 /**
  * The letters that are failed, or to be sent again.
@@ -94,7 +95,10 @@ async function openLetters(reader, topic, deadLetterTopic) {
   await letters.refresh()
   await decisions.refresh()
   const open = [...letters.all.values()].filter((letter) => decisions.outcomeOf(letter).state !== 'settled')
-  const messages = await reader.recordsAt(deadLetterTopic, open.map(({ place }) => place))
+  const messages = await reader.recordsAt(
+    deadLetterTopic,
+    open.map(({ place }) => place),
+  )
   return open.flatMap((letter, at) => {
     const message = messages[at]
     if (!message) return []
@@ -162,7 +166,8 @@ async function actionsFor({ kafka, clusterId, signal }, { topic, topicId, positi
       const actions = [['take', topic, change]]
       if (error) actions.push(['fail', topic, id, error])
       // If compaction may have removed the server's row, a `cancel` keeps the change rather than lose the row.
-      if (key !== null) actions.push(['row', topic, key, server === undefined && hasGaps ? change.value : (server ?? null)])
+      if (key !== null)
+        actions.push(['row', topic, key, server === undefined && hasGaps ? change.value : (server ?? null)])
       steps.push({ timestamp: (timestamp = Math.max(timestamp, change.timestamp)), actions })
     }
   }
@@ -180,7 +185,8 @@ export async function finishAdoption(host, { topic, starts }, commit) {
   const commits = await commitsOf(admin, topic)
   if (![...commits.values()].some(isTableCommit)) {
     const reader = new LogReader(kafka, admin)
-    const letterTopics = commits.size > 0 ? new Set([...letterTopicsOf(commits, topic), ownLetterTopic(host, topic)]) : []
+    const letterTopics =
+      commits.size > 0 ? new Set([...letterTopicsOf(commits, topic), ownLetterTopic(host, topic)]) : []
     await commit(starts.map((start, partition) => Math.max(start, Number(commits.get(partition)?.offset ?? 0))))
     try {
       for (const name of letterTopics) await deleteLetters(host, new Letters(reader, topic, name), name)

@@ -81,7 +81,7 @@ async function catchUp(admin, replica, signal) {
   const [starts, ends] = await Promise.all([offsetsOf(admin, topic, 'logStart'), offsetsOf(admin, topic, 'lastStable')])
   // A reset holds requests back, so it can lie between two answers. The topic's id therefore comes last.
   const places = ends.map((offset, partition) => ({ partition, offset }))
-  await follower.withReader(async (current) => current === reader ? reader.reach(places, signal) : undefined, signal)
+  await follower.withReader(async (current) => (current === reader ? reader.reach(places, signal) : undefined), signal)
   if (!reader?.topicId || reader.hasEnded) return undefined
   return { topicId: reader.topicId, starts }
 }

@@ -46,7 +46,8 @@ export async function absorb(host, tables, signal) {
 
     const { actions, count } = actionsFor(host, tables, records)
     if (actions.length > 0 && !(await tables.step(actions, turns))) continue
-    for (const { topic, record } of records.slice(0, count)) if (record.kind === 'row') withRows.add(`${topic} ${record.key}`)
+    for (const { topic, record } of records.slice(0, count))
+      if (record.kind === 'row') withRows.add(`${topic} ${record.key}`)
     if (count === records.length) return (topic, key) => key !== null && withRows.has(`${topic} ${key}`)
   }
 }
@@ -59,7 +60,11 @@ function inOrder({ tails }) {
   const all = tails.flatMap(({ table, partitions }) =>
     partitions.flatMap((records) => {
       let time = 0
-      return records.map((record) => ({ topic: table.binding.topic, record, time: (time = Math.max(time, record.timestamp)) }))
+      return records.map((record) => ({
+        topic: table.binding.topic,
+        record,
+        time: (time = Math.max(time, record.timestamp)),
+      }))
     }),
   )
   return all.sort((a, b) => a.time - b.time)
@@ -148,7 +153,9 @@ function* closingActions(topic, { table, rows, positions, keys }) {
   }
 
   if (table.settled.size === 0) return
-  const later = rows.tail?.partitions.flatMap((records, at) => records.filter(({ offset }) => offset >= (positions[at] ?? 0)))
+  const later = rows.tail?.partitions.flatMap((records, at) =>
+    records.filter(({ offset }) => offset >= (positions[at] ?? 0)),
+  )
   const laterKeys = new Set(later?.map(({ key }) => key))
   for (const key of table.settled) {
     const server = keys.has(key) ? keys.get(key)?.server : table.entries.get(key)?.server

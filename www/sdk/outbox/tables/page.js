@@ -32,7 +32,12 @@ export async function pageOf(result, { closed }, { replicas }) {
   if (typeof more !== 'boolean') throw refusal('must return true or false as more')
   const targets = new Map(replicas.map(({ topic, configs }) => [topic, { configs, encode: encoderOf(closed, topic) }]))
   /** @type {Page} */
-  const page = { rows: new Map(replicas.map(({ topic }) => [topic, new Map()])), cursor: cursorOf(cursor), more, otherTopics: new Set() }
+  const page = {
+    rows: new Map(replicas.map(({ topic }) => [topic, new Map()])),
+    cursor: cursorOf(cursor),
+    more,
+    otherTopics: new Set(),
+  }
 
   let length = 0
   for (const [at, row] of rows.entries()) {
@@ -52,7 +57,9 @@ export async function pageOf(result, { closed }, { replicas }) {
       stored = value === null ? null : packed(target.encode(value))
       if (!target.configs.fits(key, sendable(stored))) throw new Error("it exceeds its topic's max.message.bytes")
     } catch (error) {
-      throw refusal(`has returned the row '${key.slice(0, 100)}' of '${topic}', which can't be stored: ${messageOf(error)}`)
+      throw refusal(
+        `has returned the row '${key.slice(0, 100)}' of '${topic}', which can't be stored: ${messageOf(error)}`,
+      )
     }
     if ((length += key.length + (stored?.length ?? 0)) > LENGTH_MAX)
       throw refusal(`has returned over ${LENGTH_MAX >> 20} MB. Return smaller pages, with more: true`)
@@ -77,7 +84,9 @@ function cursorOf(cursor) {
  * @returns {(value: unknown) => string | Uint8Array}
  */
 function encoderOf(closed, topic) {
-  const tables = openReplicas(closed).of(topic).filter(({ isTable }) => isTable)
+  const tables = openReplicas(closed)
+    .of(topic)
+    .filter(({ isTable }) => isTable)
   const kinds = new Set(tables.map(({ decode }) => decode === 'json'))
   return (value) => {
     if (typeof value === 'string' && kinds.size !== 1)

@@ -64,7 +64,7 @@ export class Probes {
     const failed = new Set()
 
     // The next changes in order, until one fails too. Then the newest of those that were tried least.
-    for (let failures = 0; failures < 2; ) {
+    for (let failures = 0; failures < 2;) {
       await absorb(host, tables, signal)
       const skips = (/** @type {Item} */ { change }) => stuck.refused.has(change.id) || failed.has(change.id)
       const probe = this.#choose(id, skips, failures > 0)

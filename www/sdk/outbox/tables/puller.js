@@ -177,7 +177,8 @@ export class Puller {
       const pulled = page.rows.get(topic)
       if (!table || !rows || !pulled) continue
       const keys = listed?.get(topic)
-      for (const key of keys ? [...rows.values.keys(), ...table.entries.keys()] : []) if (!keys?.has(key)) pulled.set(key, null)
+      for (const key of keys ? [...rows.values.keys(), ...table.entries.keys()] : [])
+        if (!keys?.has(key)) pulled.set(key, null)
 
       for (const [key, value] of pulled) {
         const entry = table.entries.get(key)

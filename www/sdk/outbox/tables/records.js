@@ -30,7 +30,10 @@ const bytesOf = (value) => (value === null ? null : unpacked(value))
  * @param {Packed} base
  * @returns {UpstreamRecord}
  */
-export function upstreamRecordOf({ table, change: { id, key, value, timestamp, offset = -1, headers = [], tries } }, base) {
+export function upstreamRecordOf(
+  { table, change: { id, key, value, timestamp, offset = -1, headers = [], tries } },
+  base,
+) {
   const own = headers.map(([name, given]) => [name, Array.isArray(given) ? given.map(bytesOf) : bytesOf(given)])
   const record = { ...recordOf(key, value), timestamp: `${timestamp}`, offset: `${offset}` }
   return {

@@ -94,7 +94,8 @@ export class Sender {
     if (!failure) return void (this.#size = Math.min(this.#sizeMax, 2 * this.#size))
 
     const isRefused = isRejection(failure.error)
-    if (batch.length > 1 && !failure.isOffline && !failure.waitMs) this.#size = isRefused ? Math.ceil(batch.length / 2) : 1
+    if (batch.length > 1 && !failure.isOffline && !failure.waitMs)
+      this.#size = isRefused ? Math.ceil(batch.length / 2) : 1
     const goesOn = batch.length > 1 ? isRefused : !failure.isOffline && (await this.#resolve(id, failure))
     // A wake during the request may stand for a login, or for the network.
     if (goesOn || wakes !== this.#wakes) return
@@ -128,8 +129,11 @@ export class Sender {
     const ending = new AbortController()
     signal.throwIfAborted()
     this.#running = { ids: sent.map(({ id }) => id), ending }
-    const verdict = await callWithin((signal) => judge(() => send(records, { signal }), POLICY), timeout, ending.signal)
-      .finally(() => (this.#running = undefined))
+    const verdict = await callWithin(
+      (signal) => judge(() => send(records, { signal }), POLICY),
+      timeout,
+      ending.signal,
+    ).finally(() => (this.#running = undefined))
 
     if (verdict === 'accepted') {
       const isAnswered = await absorb(host, tables, signal)
@@ -152,7 +156,10 @@ export class Sender {
     const { error, isAnswer, waitMs = 0 } = verdict
     const isOffline = wasOffline() && !isAnswer && !isRejection(error)
     // A server that is down causes only one warning.
-    host.log[this.error?.message === error.message ? 'info' : 'warn'](`Not sent: ${error.message}`, { ...sent[0], error })
+    host.log[this.error?.message === error.message ? 'info' : 'warn'](`Not sent: ${error.message}`, {
+      ...sent[0],
+      error,
+    })
     this.error = error
     hold.extend(waitMs)
     /** @type {Action[]} */
@@ -214,7 +221,8 @@ export class Sender {
       await this.#delivered([['accept', topic, id, false]])
       return true
     }
-    const isHopeless = isOvertaken || (isStuck && isGone && base !== null) || (lastRefusal && (lastRefusal.status ?? 0) === status)
+    const isHopeless =
+      isOvertaken || (isStuck && isGone && base !== null) || (lastRefusal && (lastRefusal.status ?? 0) === status)
     if (!isRefused && !isHopeless && tries <= (host.options.retry.retries ?? Infinity)) return false
 
     host.log.warn(`A change has failed: ${error.message}`, { topic, id, tries, error })

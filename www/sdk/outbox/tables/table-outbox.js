@@ -85,7 +85,10 @@ export class TableOutbox {
     // A page that lists the failed changes reads them again when the state is another object.
     const version = String(all.map(({ failuresVersion }) => failuresVersion))
     const retryAt = this.#hold.current?.until ?? null
-    host.publish({ isActive: isWon, waiting: open - failed, failing, failed, retryAt }, version !== this.#failuresVersion)
+    host.publish(
+      { isActive: isWon, waiting: open - failed, failing, failed, retryAt },
+      version !== this.#failuresVersion,
+    )
     this.#failuresVersion = version
     for (const check of [...this.#waits]) check()
   }
@@ -138,7 +141,9 @@ export class TableOutbox {
 
     let last = tables.journal.state.lastPlace
     const withTails = tables.replicas.filter(({ rows }) => rows?.tail?.untaken.size)
-    for (const [replica, ends] of withTails.map((one) => /** @type {const} */ ([one, one.rows?.reader.nextOffsets ?? []]))) {
+    for (const [replica, ends] of withTails.map(
+      (one) => /** @type {const} */ ([one, one.rows?.reader.nextOffsets ?? []]),
+    )) {
       const isPassed = () => ends.every((end, at) => end <= (replica.table?.binding.positions[at] ?? 0))
       await this.#until(() => tables.areBound && (replica.rows?.tail?.untaken.size === 0 || isPassed()), ended)
       last = tables.journal.state.lastPlace

@@ -68,7 +68,11 @@ export class Tables {
    * @returns {Generator<Item, undefined>}
    */
   *waiting() {
-    const lines = this.all.map((table) => ({ table, rest: table.order.values(), change: /** @type {Change | undefined} */ (undefined) }))
+    const lines = this.all.map((table) => ({
+      table,
+      rest: table.order.values(),
+      change: /** @type {Change | undefined} */ (undefined),
+    }))
     /** @param {(typeof lines)[number]} line */
     const advance = (line) => {
       do line.change = line.rest.next().value
@@ -76,7 +80,10 @@ export class Tables {
     }
     lines.forEach(advance)
     for (;;) {
-      const line = lines.reduce((a, b) => ((b.change?.place ?? Infinity) < (a.change?.place ?? Infinity) ? b : a), lines[0])
+      const line = lines.reduce(
+        (a, b) => ((b.change?.place ?? Infinity) < (a.change?.place ?? Infinity) ? b : a),
+        lines[0],
+      )
       if (!line?.change) return
       yield { table: line.table, change: line.change }
       advance(line)

@@ -94,7 +94,7 @@ export class Term {
 
   async #run() {
     const { host, signal } = this.#parts
-    for (let errors = 0; !signal.aborted && !host.signal.aborted; ) {
+    for (let errors = 0; !signal.aborted && !host.signal.aborted;) {
       const work = this.#next()
       try {
         await (work ? work() : new Promise((resolve) => (this.#wake = () => resolve(undefined))))

@@ -85,7 +85,9 @@ export class Tidier {
       const { table, rows } = replica
       return [...(table?.settled ?? [])].flatMap((key) => {
         const value = table?.entries.get(key)?.server ?? null
-        return value === rows?.storedAt(key) ? [] : store(replica, tables.journal.producer, { key, value, headers: COPY })
+        return value === rows?.storedAt(key)
+          ? []
+          : store(replica, tables.journal.producer, { key, value, headers: COPY })
       })
     })
     const failure = (await Promise.allSettled(copies)).find((result) => result.status === 'rejected')

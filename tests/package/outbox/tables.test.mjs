@@ -1,0 +1,259 @@
+// Tables with an outbox: the order of their changes, conflicts, stuck changes, and other clients of their topics.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { joinCluster } from '../../../dist/sdk/node.js'
+import { NEVER, leftIn, withCode } from '../../support/apps/outbox.mjs'
+import { openApp, restServer } from '../../support/apps/rest.mjs'
+import { defer, open, until } from '../../support/node.mjs'
+
+const range = (count) => Array.from({ length: count }, (_, n) => n)
+const failedKeys = async (outbox) => (await outbox.failed()).map(({ key }) => key.text())
+
+test('synced tables', { timeout: 180_000 }, async (t) => {
+  const cluster = await open(t, { brokers: 1, config: { 'group.initial.rebalance.delay.ms': 0 } })
+
+  /** Runs a scene on an empty cluster. At its end, the tables have the server's rows, also after another load. */
+  const scene = (name, play) =>
+    t.test(name, async (t) => {
+      await cluster.reset()
+      const server = restServer()
+      const app = openApp(t, cluster, server)
+      const later = openApp(t, cluster, server)
+      defer(t, () => Promise.all([app, later].flatMap(({ folders, notes }) => [folders.close(), notes.close()])))
+      const outbox = await play({ t, server, app, ...app })
+      await outbox.flush({ timeout: 20_000 })
+      outbox.tryNow()
+      await until('all agree', () => [app, later].every(({ all }) => isSame(all, server.all)))
+      await outbox.stop()
+      assert.deepEqual(await topicRows(), server.all)
+    })
+
+  function isSame(a, b) {
+    return JSON.stringify(Object.entries(a).sort()) === JSON.stringify(Object.entries(b).sort())
+  }
+  async function recordsOf(topic) {
+    return Array.fromAsync(cluster.kafka().consumer({ topic, to: 'latest' }), ({ message }) => message)
+  }
+  async function topicRows() {
+    const rows = new Map()
+    for (const topic of ['folders', 'notes'])
+      for (const { key, value } of await recordsOf(topic)) rows.set(`${topic}/${key}`, value?.json())
+    return Object.fromEntries([...rows].filter(([, row]) => row))
+  }
+  async function withRow({ server, start, notes }, options) {
+    server.set('notes/7', { title: 'Tea' })
+    const outbox = await start(options)
+    await until('it is pulled', () => notes.get('7'))
+    return outbox
+  }
+
+  await scene('changes keep the order of their calls across tables, through an outage', async (app) => {
+    const { server, start, folders, notes } = app
+    const write = (n) => [folders.put(`f${n}`, {}), notes.put(`n${n}`, { folder: `f${n}` })]
+    const early = range(5).flatMap(write)
+    server.before = () => 404
+    const outbox = await start()
+    await Promise.all([...early, ...range(5).flatMap((n) => [folders.update(`g${n}`, () => ({})), ...write(5 + n)])])
+    await until('later ones were probed', () => server.requests.some(({ key }) => key.text() !== 'f0'))
+    assert.deepEqual(
+      [outbox.getSnapshot().waiting, outbox.getSnapshot().failed, notes.status('n0')],
+      [25, 0, 'waiting'],
+    )
+    server.before = ({ key }) => (server.applied.length === 0 && key.text() !== 'f0' ? 404 : undefined)
+    await outbox.flush()
+    const paths = (n) => [`folders/f${n}`, `notes/n${n}`]
+    const later = range(5).flatMap((n) => [`folders/g${n}`, ...paths(5 + n)])
+    assert.deepEqual([server.applied, notes.status('n0')], [[...range(5).flatMap(paths), ...later], 'synced'])
+    return outbox
+  })
+
+  await scene('each edit rests on the answer to the one before it', async (app) => {
+    const { server, notes } = app
+    const outbox = await withRow(app)
+    for (const n of range(20)) {
+      const writes = [notes.put('7', { ...notes.get('7'), [n]: 1 }), notes.put('7', { ...notes.get('7'), [-n - 1]: 1 })]
+      await Promise.all(writes)
+    }
+    await Promise.all([notes.put('8', {}), notes.delete('8')])
+    await outbox.flush()
+    assert.deepEqual([Object.keys(server.all['notes/7']).length, server.applied.length], [42, 42])
+    return outbox
+  })
+
+  await scene("the server's rows stay under an edit, and cancel or retry ends a conflict", async (app) => {
+    const { server, notes } = app
+    const outbox = await withRow(app, { retry: NEVER })
+    const statuses = []
+    notes.onChange(() => statuses.at(-1) === notes.status('7') || statuses.push(notes.status('7')))
+    for (const [action, title] of [
+      ['cancel', 'Theirs'],
+      ['retry', 'Mine'],
+    ]) {
+      server.before = () => 503
+      await notes.update('7', (note) => ({ ...note, title: 'Mine' }))
+      await until('it waits', () => outbox.getSnapshot().failing === 1)
+      await notes.put('7', { title: 'Old' }, { upstream: false })
+      server.set('notes/7', { title: 'Theirs' })
+      server.before = () => undefined
+      outbox.tryNow()
+      await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+      await until('theirs is known', async () => (await outbox.failed())[0].base.json().title === 'Theirs')
+      const [{ id, error }] = await outbox.failed()
+      assert.deepEqual([error.status, error.body, notes.get('7').title], [412, { error: 'Changed meanwhile' }, 'Mine'])
+      assert.deepEqual(await Promise.all([outbox[action](id), outbox[action](id)]).then((wins) => wins.sort()), [
+        false,
+        true,
+      ])
+      await outbox.flush()
+      assert.equal(notes.get('7').title, title)
+    }
+    await until('it is reported', () => statuses.at(-1) === 'synced')
+    assert.deepEqual(statuses.slice(0, 4), ['waiting', 'failed', 'synced', 'waiting'])
+    return outbox
+  })
+
+  await scene(
+    'a correction goes first, and brings back what has failed behind it',
+    async ({ server, start, ...app }) => {
+      const outbox = await start()
+      await app.notes.put('earlier', { bad: true })
+      await Promise.all([
+        app.folders.put('f', { bad: true }),
+        ...range(20).map((n) => app.notes.put(`${n}`, { folder: 'f' })),
+      ])
+      await until('all have failed', () => outbox.getSnapshot().failed === 22)
+      await app.folders.put('f', {})
+      await until('they have arrived', () => server.applied.length === 21)
+      assert.deepEqual(server.applied, ['folders/f', ...range(20).map((n) => `notes/${n}`)])
+      assert.deepEqual(await failedKeys(outbox), ['earlier'])
+      await outbox.cancel((await outbox.failed())[0].id)
+      assert.equal(app.notes.get('earlier'), undefined)
+      return outbox
+    },
+  )
+
+  await scene('a stuck change fails when a later one is accepted, or its row is gone', async (app) => {
+    const { server, folders, notes } = app
+    const outbox = await withRow(app)
+    server.before = ({ value }) => (value?.json().poison ? 500 : undefined)
+    await Promise.all([folders.put('f', { poison: true }), notes.put('n', { folder: 'f' }), notes.put('free', {})])
+    await until('the folder and its note have failed', () => outbox.getSnapshot().failed === 2)
+    assert.deepEqual([server.applied, (await outbox.failed())[0].error.status], [['notes/free'], 500])
+    await folders.put('f', {})
+    await outbox.flush()
+
+    await Promise.all([folders.put('g', { poison: true }), folders.put('g', {})])
+    await outbox.flush()
+
+    server.set('notes/7', null)
+    server.set('notes/free', null)
+    await Promise.all([notes.delete('free'), notes.put('7', { title: 'Mine' })])
+    await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+    const [{ id, key, base, error }, ...others] = await outbox.failed()
+    assert.deepEqual([key.text(), base, error.status, others], ['7', null, 404, []])
+    await outbox.retry(id)
+    return outbox
+  })
+
+  await scene('a repeated answer hides no row that was pulled since', async (app) => {
+    const { server, notes } = app
+    const outbox = await withRow(app, { retry: NEVER })
+    server.before = (record) => (server.apply(record), 504)
+    await notes.put('7', { title: 'Mine' })
+    await until('its response is lost', () => outbox.getSnapshot().failing === 1)
+    server.set('notes/7', { title: 'Theirs' })
+    server.set('notes/8', {})
+    await until('theirs is pulled', () => notes.get('8') ?? void outbox.tryNow())
+    server.before = () => undefined
+    return outbox
+  })
+
+  await scene('updates of several tabs lose nothing, and all tabs know why the server refuses', async (app) => {
+    const { t, server, start, notes } = app
+    const tab = await joinCluster(await cluster.ui())
+    defer(t, () => tab.close())
+    const other = openApp(t, tab, server)
+    server.before = () => 401
+    const outboxes = [await start(), await other.start()]
+    const count = (table) => table.update('7', (note) => ({ ...note, count: (note?.count ?? 0) + 1 }))
+    const countOften = async (table) => {
+      for (const _ of range(10)) await Promise.all([count(table), count(table)])
+    }
+    await Promise.all([countOften(notes), countOften(other.notes)])
+    await notes.sync()
+    assert.equal(notes.get('7').count, 40)
+    await until('both know', () => outboxes.every(({ getSnapshot }) => getSnapshot().error?.status === 401))
+    assert.deepEqual(
+      outboxes.map(({ getSnapshot }) => getSnapshot().isActive),
+      [false, true],
+    )
+    await tab.close()
+    server.before = () => undefined
+    return outboxes[0]
+  })
+
+  await scene("a producer's records are sent in order, and a consumer reads each write once", async (app) => {
+    const { server, kafka, notes } = app
+    const outbox = await withRow(app, {
+      send: ([record]) => server.change(record),
+      pull: (c) => server.changesSince(c),
+    })
+    server.before = () => 503
+    const messages = [{ key: '7', value: '{"bad":true}', headers: { by: 'Ann', raw: new Uint8Array([255]) } }]
+    await kafka.producer().send({ topic: 'notes', messages })
+    await notes.put('8', { title: 'Jam' })
+    await until('it is tried', () => server.requests.length > 0)
+    const [{ key, base, headers, offset }] = server.requests
+    assert.deepEqual([`${key}`, base.json().title, `${headers.by}`, [...headers.raw]], ['7', 'Tea', 'Ann', [255]])
+    const records = (await recordsOf('notes')).filter(({ headers }) => !headers.__upstream)
+    assert.deepEqual([records.map(({ key }) => `${key}`), records[0].offset], [['7', '8'], offset])
+    server.before = () => undefined
+    await until('it has failed', () => notes.status('7') === 'failed')
+    await outbox.cancel((await outbox.failed())[0].id)
+    assert.equal(notes.get('7').title, 'Tea')
+    return outbox
+  })
+
+  await scene('nothing is sent of a deleted topic, and its rows are pulled again', async (app) => {
+    const { server, kafka, notes } = app
+    const outbox = await withRow(app, { retry: NEVER })
+    const deletions = [
+      () => kafka.admin().deleteTopics({ topics: ['notes'] }),
+      () => cluster.reset(),
+      () => cluster.reset({ keepDefinitions: true }),
+    ]
+    for (const remove of deletions) {
+      server.before = () => 503
+      await notes.put('8', {})
+      await until('it waits', () => outbox.getSnapshot().failing === 1)
+      await remove()
+      server.before = () => undefined
+      outbox.tryNow()
+      await assert.rejects(outbox.flush(), withCode('outboxTopicDeleted'))
+      await outbox.flush()
+      await until('the rows are back', () => notes.get('7') && !notes.get('8'))
+    }
+    assert.deepEqual(server.applied, [])
+    return outbox
+  })
+
+  await scene(
+    'a write that its topic refuses is not sent, and the journal shrinks behind a failed change',
+    async (app) => {
+      const { server, start, notes } = app
+      const outbox = await start()
+      const large = notes.put('large', { text: 'x'.repeat(2 << 20) })
+      assert.ok(notes.get('large'))
+      await assert.rejects(large, { type: 'MESSAGE_TOO_LARGE' })
+      await notes.put('bad', { bad: true })
+      for (const n of range(10)) await notes.put('7', { n })
+      await until(
+        'one record is left',
+        async () => server.applied.length === 10 && (await leftIn(cluster, '__changes')) === 1,
+      )
+      assert.deepEqual([notes.get('large'), await failedKeys(outbox)], [undefined, ['bad']])
+      await notes.put('bad', {})
+      return outbox
+    },
+  )
+})
