@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { java, lacksJava } from '../../support/queues/activemq.mjs'
+import { seedsFrom } from '../../support/variables.mjs'
 import { expected } from './differences.mjs'
 import { recorded, runJms, runStomp } from './program.mjs'
 import { startTabmq } from './tabmq.mjs'
@@ -25,7 +26,7 @@ test(
   { skip: lacksJava(), tags: ['tools'] },
   async (t) => {
     const { openwireUrl, stompUrl } = await startTabmq(t)
-    const [seed, count] = (process.env.SELECTORS ?? '1,1500').split(',')
+    const [seed, count] = seedsFrom('SELECTORS', [1, 1500]).map(String)
     const program = await java('client', 'Selectors.java', [openwireUrl, new URL(stompUrl).port, seed, count])
     assert.match(await program.output(), /^compared: \d{3,} refusals, \d{4,} matches, \d{4,} others\n$/)
   },

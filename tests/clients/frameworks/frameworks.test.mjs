@@ -6,12 +6,12 @@ import { describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../../support/node.mjs'
 import { seeded } from '../../support/seeded.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 import { startApp } from './app.mjs'
 import { START_TIMEOUT_MS, startBroker } from './broker.mjs'
 import { SETUPS } from './setups.mjs'
 
-const ROUNDS = Number(process.env.TABMQ_ROUNDS ?? 40)
-assert.ok(Number.isInteger(ROUNDS) && ROUNDS > 0, 'TABMQ_ROUNDS must be a positive whole number')
+const ROUNDS = numberFrom('TABMQ_ROUNDS', 40)
 
 /** A wait that ignores the handler resolves long before this time is over. */
 const HANDLING_MS = 300

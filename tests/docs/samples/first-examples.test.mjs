@@ -16,12 +16,12 @@ import { seeded } from '../../support/seeded.mjs'
 import { openAfterSleep } from '../../support/system/sleep.mjs'
 import { LATE_TIER_UP } from '../../support/system/v8-flags.mjs'
 import { samplesOf } from '../../support/project/markdown.mjs'
+import { seedsFrom } from '../../support/variables.mjs'
 import { FAULTS, startServer } from './unreliable-server.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-const [FIRST, COUNT = 1] = (process.env.TABMQ_EXAMPLE_SEEDS ?? '1,1').split(',').map(Number)
-assert.ok(Number.isInteger(FIRST) && COUNT >= 1, 'TABMQ_EXAMPLE_SEEDS must be FIRST,COUNT')
+const [FIRST, COUNT] = seedsFrom('TABMQ_EXAMPLE_SEEDS', [1, 1])
 
 const MONTH_MS = 31 * 86_400_000
 /** By default, these checks first run after 5 and 10 minutes. */

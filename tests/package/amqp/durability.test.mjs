@@ -4,9 +4,10 @@ import { test } from 'node:test'
 import { ENGINES, openWholeChromium, temporaryProfile, until } from '../../support/browser.mjs'
 import { killerOf } from '../../support/system/processes.mjs'
 import { numbers, openTab, startShopSite } from '../../support/queues/amqp.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 
 /** The second kill hits a server that has recovered from one. */
-const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 2)
+const ROUNDS = numberFrom('TABMQ_KILL_ROUNDS', 2)
 
 for (const engine of ENGINES)
   test(

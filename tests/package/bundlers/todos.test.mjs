@@ -11,10 +11,11 @@ import { test } from 'node:test'
 import { defer, fromRoot, openChromium, resultFile, temporaryProfile } from '../../support/browser.mjs'
 import { becomes } from '../../support/page.mjs'
 import { seeded } from '../../support/seeded.mjs'
+import { seedsFrom } from '../../support/variables.mjs'
 import { bundlers, makeApp, run, startServer } from './tools.mjs'
 
 const VITE = 'vite/bin/vite.js'
-const [FIRST, COUNT = 1] = (process.env.TABMQ_EXAMPLE_SEEDS ?? '1,2').split(',').map(Number)
+const [FIRST, COUNT] = seedsFrom('TABMQ_EXAMPLE_SEEDS', [1, 2])
 const STEPS = 40
 const SYNCED = 'The server has all changes.'
 

@@ -7,9 +7,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startSite } from '../../support/browser.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 
-const ROUNDS = Number(process.env.TABMQ_CHAOS_ROUNDS ?? 6)
-const SEED = Number(process.env.TABMQ_CHAOS_SEED ?? 1)
+const ROUNDS = numberFrom('TABMQ_CHAOS_ROUNDS', 6)
+const SEED = numberFrom('TABMQ_CHAOS_SEED', 1)
 
 for (const [name, open] of Object.entries(BROWSERS)) {
   const rounds = name === 'WebKit' ? Math.min(10, ROUNDS) : ROUNDS

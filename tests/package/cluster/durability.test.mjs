@@ -3,9 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ENGINES, openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { killerOf } from '../../support/system/processes.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 import { openBlank } from './tools.mjs'
 
-const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 1)
+const ROUNDS = numberFrom('TABMQ_KILL_ROUNDS', 1)
 
 for (const engine of ENGINES)
   for (let round = 0; round < ROUNDS; round++) {

@@ -10,11 +10,12 @@ import { recordsOf } from '../../support/storage/contents.mjs'
 import { PATIENT, defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { channelOf, counts, openShop, publish } from '../../support/queues/amqp.mjs'
 import { scratch } from '../../support/storage/folders.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 
 const ALONE = { brokers: 1, config: {} }
 const SEEDED = Array.from({ length: 20 }, (_, n) => `order ${n}`)
 const READ = 8
-const ROUNDS = Number(process.env.ROUNDS ?? 2)
+const ROUNDS = numberFrom('ROUNDS', 2)
 
 /** Saves the orders, of which each group has read some. */
 async function seed(cluster, ...groups) {

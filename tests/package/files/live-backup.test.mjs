@@ -7,6 +7,7 @@ import { strFromU8, unzipSync } from 'fflate'
 import { contentsOf, recordsOf } from '../../support/storage/contents.mjs'
 import { open, sendTo, until } from '../../support/node.mjs'
 import { filesIn, scratch, valuesOf } from '../../support/storage/folders.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 import { flipped } from './tools.mjs'
 
 const EAGER = { brokers: 1, config: { 'log.cleaner.backoff.ms': 20, 'log.retention.check.interval.ms': 50 } }
@@ -19,7 +20,7 @@ const spec = (topic, configs) => ({
   configEntries: Object.entries(configs).map(([name, value]) => ({ name, value: String(value) })),
 })
 
-const SEED = Number(process.env.SEED ?? 1)
+const SEED = numberFrom('SEED', 1)
 
 test(`backups during writes, compaction, retention and transactions are complete (SEED=${SEED})`, async (t) => {
   let seed = SEED

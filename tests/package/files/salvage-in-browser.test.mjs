@@ -8,6 +8,7 @@ import { recordsOf } from '../../support/storage/contents.mjs'
 import { open } from '../../support/node.mjs'
 import { openPage, picture, says, violations } from '../../support/page.mjs'
 import { seeded } from '../../support/seeded.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 import { flipped, isListed, recordsIn, valuesIn } from './tools.mjs'
 
 const NAME = 'playground'
@@ -71,7 +72,7 @@ test('in a browser', { timeout: 600_000 }, async (t) => {
     const all = recordsIn(whole.file)
     const random = seeded(1)
     const kinds = new Set()
-    const rounds = Number(process.env.TABMQ_DAMAGE_ROUNDS ?? 0)
+    const rounds = numberFrom('TABMQ_DAMAGE_ROUNDS', 0)
     for (const [store, rows] of Object.entries(stored[1].stores))
       for (const [key, value] of rows.filter(([, value]) => value?.base64)) {
         const bytes = Buffer.from(value.base64, 'base64')

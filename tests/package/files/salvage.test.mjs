@@ -12,6 +12,7 @@ import { fromRoot, open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { seeded } from '../../support/seeded.mjs'
 import { channelOf, counts, drain, numbers, publish } from '../../support/queues/amqp.mjs'
 import { contentsOf as bytesIn, filesIn, scratch } from '../../support/storage/folders.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 import { flipped, isListed, recordsIn, valuesIn } from './tools.mjs'
 
 const ONE = { brokers: 1, config: {} }
@@ -115,7 +116,7 @@ for (const brokers of [1, 3])
     const random = seeded(brokers)
     const all = recordsIn((await salvage({ dataDir })).file)
     for (const [name, bytes] of bytesIn(dataDir).filter(([name]) => !/broker-[23]/.test(name))) {
-      for (let round = 0; round < Number(process.env.TABMQ_DAMAGE_ROUNDS ?? 5); round++) {
+      for (let round = 0; round < numberFrom('TABMQ_DAMAGE_ROUNDS', 5); round++) {
         const at = random(bytes.length)
         const how = round === 0 ? 'deleted' : round % 2 ? 'flipped' : 'cut'
         if (how === 'deleted') fs.rmSync(join(dataDir, name))

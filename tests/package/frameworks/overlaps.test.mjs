@@ -1,4 +1,5 @@
-// Calls that start and end clients overlap, as under StrictMode and hot reload. TABMQ_SEEDS sets the number of orders.
+// Calls that start and end clients overlap, as under StrictMode and hot reload.
+// TABMQ_OVERLAP_SEEDS=FIRST,COUNT chooses other orders.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTask } from 'node:timers/promises'
@@ -6,8 +7,9 @@ import { openQueues, webSocketFactory } from '../../../dist/sdk/amqp.node.js'
 import { open, sendTo, until } from '../../support/node.mjs'
 import { countConnections } from '../../support/pages/kafka/throwaway.js'
 import { seeded } from '../../support/seeded.mjs'
+import { seedsFrom } from '../../support/variables.mjs'
 
-const SEEDS = Number(process.env.TABMQ_SEEDS ?? 8)
+const [FIRST, COUNT] = seedsFrom('TABMQ_OVERLAP_SEEDS', [1, 8])
 const topic = 'orders'
 // Sessions are longer than the waits, so a member that fails to leave is noticed.
 const ONE_BROKER = { brokers: 1, config: { 'group.consumer.session.timeout.ms': 60_000 }, topics: [topic] }
@@ -84,7 +86,7 @@ test('an effect that runs again gets open queues', { timeout: 120_000 }, async (
 
 test(
   'random orders of sockets and queues leave no STOMP consumer',
-  { timeout: SEEDS * 30_000, tags: ['more'] },
+  { timeout: COUNT * 30_000, tags: ['more'] },
   async (t) => {
     const cluster = await open(t, ONE_BROKER)
     const connect = webSocketFactory(cluster)
@@ -97,7 +99,7 @@ test(
       socket.onmessage = ({ data }) => (seen.text += new TextDecoder().decode(data))
       return seen
     }
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (let seed = FIRST; seed < FIRST + COUNT; seed++) {
       const random = seeded(seed)
       const closes = []
       for (let run = 0; run < 6; run++) {
@@ -164,9 +166,9 @@ const EFFECTS = [
 
 test(
   'random orders of starts and ends leave no member and no connection',
-  { timeout: SEEDS * 30_000, tags: ['more'] },
+  { timeout: COUNT * 30_000, tags: ['more'] },
   async (t) => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (let seed = FIRST; seed < FIRST + COUNT; seed++) {
       const random = seeded(seed)
       const cluster = await open(t, ONE_BROKER)
       const connections = countConnections(cluster)

@@ -4,8 +4,9 @@ import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { NONE, call, openInPage, storedFiles } from '../../support/apps/jobs.mjs'
 import { seeded } from '../../support/seeded.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 
-const SEED = Number(process.env.SEED ?? 1)
+const SEED = numberFrom('SEED', 1)
 
 const openJobsIn = (page, takeOver) => page.evaluate(openInPage, { attempts: 2, backoff: 50, takeOver })
 const restart = (page) => page.evaluate(() => globalThis.queues.kill().then(() => globalThis.queues.start()))

@@ -13,6 +13,7 @@ import { apiOf, openSource } from '../../support/migrate/rabbitmq/setup.mjs'
 import { certificate } from '../../support/network/certificates.mjs'
 import { defer, open, until } from '../../support/node.mjs'
 import { serving } from '../../support/network/proxy.mjs'
+import { numberFrom } from '../../support/variables.mjs'
 
 const cluster = await createCluster({ brokers: 1, profile: 'lab' })
 after(() => cluster.close())
@@ -37,7 +38,7 @@ for (const [name, run] of Object.entries({ ...MORE, ...RERUNS })) test(name, (t)
 test('a migration that is killed loses nothing, and keeps the order', (t) => survivesKills(t, target, 2))
 
 test('after random changes on both sides, a success means that they are equal', (t) =>
-  matchesAfterChanges(t, target, Number(process.env.SEED ?? 1), 25))
+  matchesAfterChanges(t, target, numberFrom('SEED', 1), 25))
 
 test('a cluster whose queue server is closed has no transient messages to lose', async (t) => {
   const from = await open(t, { brokers: 1, config: {} })

@@ -1,5 +1,5 @@
 // Mutated and excessive schemas, records and JSON never trap the registry's wasm or exhaust its memory, and what it
-// accepts survives a round trip. A long run takes the first and last seed, and adds the slow bombs:
+// accepts survives a round trip. A long run takes the first seed and a count, and adds the slow bombs:
 //
 //     TABMQ_SCHEMA_SEEDS=1,5000 node --test tests/package/registry/fuzz.test.mjs
 import assert from 'node:assert/strict'
@@ -8,11 +8,12 @@ import { inspect } from 'node:util'
 import { seeded } from '../../support/seeded.mjs'
 import { QUICK, SLOW } from './fuzz/bombs.mjs'
 import { Schema, memory, readable, startRegistry } from '../../support/registry/registry-wasm.mjs'
+import { seedsFrom } from '../../support/variables.mjs'
 import { mutator } from './fuzz/mutate.mjs'
 import { SEEDS } from './fuzz/seeds.mjs'
 
 const long = process.env.TABMQ_SCHEMA_SEEDS
-const [first, last] = (long ?? '1,100').split(',').map(Number)
+const [first, count] = seedsFrom('TABMQ_SCHEMA_SEEDS', [1, 100])
 const MEMORY_MB_MAX = long ? 256 : 64
 const CPU_SECONDS_MAX = 10
 
@@ -100,7 +101,7 @@ for (const [kind, { words, samples }] of Object.entries(SEEDS)) {
       return { ...sample, schema, record: schema.encode(sample.json) }
     })
     let valid = 0
-    for (let seed = first; seed <= last; seed++) {
+    for (let seed = first; seed < first + count; seed++) {
       const mutate = mutator(seeded(seed), words)
       const sample = mutate.pick(parsed)
       let input
@@ -116,7 +117,7 @@ for (const [kind, { words, samples }] of Object.entries(SEEDS)) {
       }
     }
     t.diagnostic(`${valid} mutated schemas were valid`)
-    assert.ok(valid >= Math.floor((last - first) / 20), 'mutations get past the parser')
+    assert.ok(valid >= Math.floor((count - 1) / 20), 'mutations get past the parser')
   })
 
   for (const [name, make] of Object.entries({ ...QUICK[kind], ...(long ? SLOW[kind] : {}) }))

@@ -8,8 +8,9 @@ import amqplib from 'amqplib'
 import { Partitioners } from 'kafkajs'
 import { PATIENT, defer, kafkajs, open } from '../../support/node.mjs'
 import { seeded } from '../../support/seeded.mjs'
+import { seedsFrom } from '../../support/variables.mjs'
 
-const [FIRST, COUNT] = (process.env.TABMQ_CHAIN_SEEDS ?? '1,2').split(',').map(Number)
+const [FIRST, COUNT] = seedsFrom('TABMQ_CHAIN_SEEDS', [1, 2])
 const ROUNDS = 6
 const timeout = 90_000
 

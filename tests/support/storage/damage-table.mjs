@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict'
 import { TOPICS, nameOf, records, valueOf } from '../pages/cluster/damage.js'
 import { seeded } from '../seeded.mjs'
+import { numberFrom } from '../variables.mjs'
 
-const SEED = process.env.TABMQ_DAMAGE_SEED
+const SEED = numberFrom('TABMQ_DAMAGE_SEED', 0)
 
 /** @param {number} brokers */
 export const optionsOf = (brokers) => ({
@@ -20,7 +21,7 @@ export const optionsOf = (brokers) => ({
  * @returns {{ kind: string, how: string, broker: number, damage: (bytes: Buffer) => Buffer | null }[]}
  */
 export function casesOf(kinds, brokers) {
-  const below = seeded(Number(SEED ?? 1))
+  const below = seeded(SEED || 1)
   return kinds.flatMap((kind, row) => {
     const broker = 1 + below(brokers)
     const permille = below(1000)

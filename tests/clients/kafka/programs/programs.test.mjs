@@ -14,6 +14,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { defer } from '../../../support/defer.mjs'
 import { fromRoot } from '../../../support/root.mjs'
 import { LATE_TIER_UP } from '../../../support/system/v8-flags.mjs'
+import { seedsFrom } from '../../../support/variables.mjs'
 import { range } from './choices.mjs'
 import { KNOWN_BREAKS } from './known-breaks.mjs'
 import { caseOf } from './seeds.mjs'
@@ -24,7 +25,7 @@ import { caseOf } from './seeds.mjs'
  */
 
 const DIST = resolve(process.env.TABMQ_PROGRAM_DIST ?? fromRoot('dist'))
-const [FIRST, COUNT] = (process.env.TABMQ_PROGRAM_SEEDS ?? '19,54').split(',').map(Number)
+const [FIRST, COUNT] = seedsFrom('TABMQ_PROGRAM_SEEDS', [19, 54])
 const SEEDS_AT_ONCE = 12
 
 /** How long a step may take before it counts as a hang, in ms. */
@@ -45,7 +46,6 @@ test('further seeds keep the rules, and agree with kafkajs', (t) => compare(t, F
  * @param {number} count
  */
 async function compare(t, first, count) {
-  assert.ok(Number.isInteger(first) && first >= 0 && count >= 1, 'TABMQ_PROGRAM_SEEDS must be FIRST,COUNT')
   const [tabmq, kafkajs] = await Promise.all([startClient(t, 'tabmq'), startClient(t, 'kafkajs')])
   const waiting = range(count).map((index) => first + index)
   const failures = []

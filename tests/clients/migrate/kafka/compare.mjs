@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka, migrate } from '../../../../dist/sdk/node.js'
 import { defer } from '../../../support/node.mjs'
+import { numberFrom } from '../../../support/variables.mjs'
 import { JAVA_APPS } from './apps.mjs'
 import { KILL_POINTS, Migration } from './migration.mjs'
 import { isNamed, permissionsIn } from './permissions.mjs'
@@ -46,7 +47,7 @@ compare(
 compare('a migration of a snapshot that is killed ten times loses and repeats nothing', async (migration, kafka) => {
   await kafka.grant('migrator', ...PERMISSIONS)
   const points = /** @type {(keyof typeof KILL_POINTS)[]} */ (Object.keys(KILL_POINTS))
-  await fromSnapshot(migration, points, Number(process.env.SEED ?? 1))
+  await fromSnapshot(migration, points, numberFrom('SEED', 1))
 })
 
 compare(

@@ -9,10 +9,11 @@ import { channelOf, counts, drain, publish } from '../../../support/queues/amqp.
 import { EAGER_COMPACTION, side } from '../../../support/migrate/clusters.mjs'
 import { defer } from '../../../support/node.mjs'
 import { seeded } from '../../../support/seeded.mjs'
+import { numberFrom } from '../../../support/variables.mjs'
 import { kafkaOf, readTopics } from './records.mjs'
 
-const SEED = Number(process.env.SEED ?? 1)
-const ROUNDS = Number(process.env.ROUNDS ?? 9)
+const SEED = numberFrom('SEED', 1)
+const ROUNDS = numberFrom('ROUNDS', 9)
 const CONFIG = { 'log.cleaner.backoff.ms': 20, 'group.initial.rebalance.delay.ms': 0 }
 const TOPICS = { events: {}, stamped: { 'message.timestamp.type': 'LogAppendTime' }, users: EAGER_COMPACTION }
 const GROUPS = ['billing', 'audit']

@@ -9,10 +9,11 @@ import { TabmqClusterInUseError, createCluster } from '../../../../dist/sdk/node
 import { COMMAND, defer, fromRoot, kafkajs, open, sendTo, until } from '../../../support/node.mjs'
 import { contentsOf, filesIn, scratch, valuesOf } from '../../../support/storage/folders.mjs'
 import { client } from '../../../support/queues/queue-ports.mjs'
+import { numberFrom } from '../../../support/variables.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-const KILL_ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 3)
+const KILL_ROUNDS = numberFrom('TABMQ_KILL_ROUNDS', 3)
 const MIB = 1 << 20
 const ONE = { brokers: 1, config: {} }
 

@@ -10,10 +10,11 @@ import { checkKafka, checkQueues, logOf } from './claims.mjs'
 import { record } from './client-logs.mjs'
 import { MARKUP, SENTENCE, card, holds, running, texts, waitsIn } from '../queues/queue-tools.mjs'
 import { fill } from '../../../support/playground/forms.mjs'
+import { seedsFrom } from '../../../support/variables.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-const [FIRST, COUNT] = (process.env.TABMQ_PLAY_SEEDS ?? '1,1').split(',').map(Number)
+const [FIRST, COUNT] = seedsFrom('TABMQ_PLAY_SEEDS', [1, 1])
 const STEPS = 30
 const LONG = { timeoutMs: 120_000 }
 /** A stream's consumer can only ack. */

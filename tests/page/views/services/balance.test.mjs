@@ -10,6 +10,7 @@ import { openChromium, startSite, until } from '../../../support/browser.mjs'
 import { becomes, openPage, ready } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
 import { services } from '../../../support/playground/services.mjs'
+import { numberFrom } from '../../../support/variables.mjs'
 import { api } from '../queues/queue-tools.mjs'
 
 await setLanguage('en')
@@ -119,7 +120,7 @@ const none = { completed: 0, deadLettered: 0, lost: 0, waiting: 0, unchecked: 0 
 
 /** A page, and what the tests do to its three systems. */
 async function open(t) {
-  let seed = Number(process.env.SEED ?? 11)
+  let seed = numberFrom('SEED', 11)
   const random = (below) => (seed = (seed * 48_271) % 2_147_483_647) % below
   const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
   const everywhere = (act) => Promise.all(BROKERS.map((broker) => act(services(page, broker), broker)))

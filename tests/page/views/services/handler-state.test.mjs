@@ -7,8 +7,9 @@ import { killerOf } from '../../../support/system/processes.mjs'
 import { seeded } from '../../../support/seeded.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
 import { overwriteRows, services, stateOf, storedRows } from '../../../support/playground/services.mjs'
+import { seedsFrom } from '../../../support/variables.mjs'
 
-const [FIRST_SEED, SEEDS] = (process.env.TABMQ_STATE_SEEDS ?? '1,1').split(',').map(Number)
+const [FIRST_SEED, SEEDS] = seedsFrom('TABMQ_STATE_SEEDS', [1, 1])
 const BROKERS = ['kafka', 'rabbitmq', 'activemq']
 const ORDERS_PER_ROUND = 40
 

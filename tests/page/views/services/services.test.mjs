@@ -8,6 +8,7 @@ import { fromRoot, openChromium, startSite, until } from '../../../support/brows
 import { becomes, openPage, ready, says } from '../../../support/page.mjs'
 import { withOneBroker } from '../../one-broker.mjs'
 import { openAppsCluster, overwriteRows, services, stateOf, storedRows } from '../../../support/playground/services.mjs'
+import { numberFrom } from '../../../support/variables.mjs'
 import { QueueLog, record } from '../play/client-logs.mjs'
 import { api } from '../queues/queue-tools.mjs'
 
@@ -77,7 +78,7 @@ function countsOf({ sent, shipped, dead }) {
 }
 
 test("a run's counts are those of the clients' logs, and no order is lost", { timeout: 280_000 }, async (t) => {
-  let seed = Number(process.env.SEED ?? 7)
+  let seed = numberFrom('SEED', 7)
   const random = (below) => (seed = (seed * 48_271) % 2_147_483_647) % below
   const browser = await openChromium(t)
   await browser.context.addInitScript(record)

@@ -19,6 +19,7 @@ import { scratch } from '../../../../support/storage/folders.mjs'
 import { fromRoot } from '../../../../support/root.mjs'
 import { seeded } from '../../../../support/seeded.mjs'
 import { LATE_TIER_UP } from '../../../../support/system/v8-flags.mjs'
+import { seedsFrom } from '../../../../support/variables.mjs'
 import { App } from './app.mjs'
 import { Disk, readTree, writeTree } from './disk.mjs'
 import { Ledger } from './ledger.mjs'
@@ -34,7 +35,7 @@ import { survey } from './survey.mjs'
  */
 /** @typedef {{ brokers: number, partitions: number }} Size `partitions`: those of the widest topic */
 
-const [FIRST, COUNT] = (process.env.TABMQ_POWER_SEEDS ?? '100,44').split(',').map(Number)
+const [FIRST, COUNT] = seedsFrom('TABMQ_POWER_SEEDS', [100, 44])
 const RUN_MS = 120_000
 /** The folder's path on the disk. The first start creates its parents too. */
 const PATH = ['var', 'app', 'data']
