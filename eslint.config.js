@@ -5,6 +5,7 @@ import js from '@eslint/js'
 import importX, { createNodeResolver } from 'eslint-plugin-import-x'
 import globals from 'globals'
 import layout from './scripts/lint/layout-rules.mjs'
+import tagRules from './scripts/lint/tag-rules.mjs'
 
 const OLDER_FILES = readFileSync(new URL('scripts/lint/older-files.txt', import.meta.url), 'utf8')
   .split(/\r?\n/)
@@ -168,6 +169,7 @@ export default [
             ":matches([arguments.length=1], [arguments.1.value=type(string)], [arguments.1.type='TemplateLiteral'])",
           message: 'accepts any error: pass a pattern or an object that describes the expected one',
         },
+        ...tagRules,
       ],
     },
   },

@@ -47,27 +47,50 @@ await main(async () => {
   jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 2, 6))
   limitS = numberOf('TABMQ_TIME_LIMIT_S', 1200)
   files = chooseFiles()
+  // Finds a wrong path before the tests take their time.
+  append('TABMQ_SKIPS', [])
   process.exitCode = await runAll()
 })
 
 /** The files of the tiers at the places. Slow and long ones come first, so that the run does not end with one. */
 function chooseFiles() {
+  const table = process.env.TABMQ_SCHEDULE
+  if (table && !(existsSync(table) && statSync(table).isFile()))
+    refuse(`TABMQ_SCHEDULE must name a file like tests/schedule.txt, not ${table}`)
   let all
   try {
-    all = readSchedule(process.env.TABMQ_SCHEDULE || fromRoot('tests/schedule.txt'))
+    all = readSchedule(table || fromRoot('tests/schedule.txt'))
   } catch (error) {
     refuse(error instanceof Error ? error.message : String(error))
   }
-  const ofTiers = all.filter((file) => tiersOf(file).some((tier) => tiers.includes(tier)))
-  const lack = `the schedule has no tests of ${tiers.join(' or ')}`
-  if (ofTiers.length === 0) refuse(lack)
-  const atPlaces = places.flatMap((place) => {
-    const found = ofTiers.filter(({ path }) => join(path, sep).startsWith(join(resolve(place), sep)))
-    return found.length > 0 ? found : refuse(`${lack} in the file or folder ${place}`)
-  })
-  const chosen = places.length > 0 ? [...new Set(atPlaces)] : ofTiers
+  const chosen =
+    places.length > 0 ? [...new Set(places.flatMap((place) => filesAt(place, all)))] : all.filter(isOfTiers)
+  if (chosen.length === 0) refuse(`the schedule has no tests of ${tiers.join(' or ')}`)
   const sizeOf = (/** @type {TestFile} */ file) => statSync(file.path).size
   return chosen.sort((a, b) => Number(b.isSlow) - Number(a.isSlow) || sizeOf(b) - sizeOf(a))
+}
+
+/**
+ * The files of the tiers at one place. If there are none, it says why.
+ * @param {string} place
+ * @param {TestFile[]} all
+ */
+function filesAt(place, all) {
+  if (!existsSync(place)) {
+    if (/^\w+$/.test(place)) refuse(`there is no tier, file or folder ${place}: the tiers are ${TIERS.join(', ')}`)
+    refuse(`there is no file or folder ${place}`)
+  }
+  const there = all.filter(({ path }) => join(path, sep).startsWith(join(resolve(place), sep)))
+  if (there.length === 0) refuse(`the schedule has no test file at ${place}`)
+  const found = there.filter(isOfTiers)
+  if (found.length > 0) return found
+  const others = TIERS.filter((tier) => there.flatMap(tiersOf).includes(tier))
+  return refuse(`${place} has no tests of ${tiers.join(' or ')}, only of ${others.join(' and ')}`)
+}
+
+/** @param {TestFile} file */
+function isOfTiers(file) {
+  return tiersOf(file).some((tier) => tiers.includes(tier))
 }
 
 /** @returns {Promise<number>} the exit code */
@@ -164,7 +187,12 @@ function skipsOf(tap) {
  * @param {string} tap
  */
 function lackOfTests(file, tap) {
-  if (testsOf(tap).every(({ title }) => file.path.endsWith(title))) return `no test belongs to ${tiers.join(' or ')}`
+  if (!testsOf(tap).every(({ title }) => file.path.endsWith(title))) return
+  const advice =
+    file.tags.length > 0
+      ? 'if all have a tag, give the file a row with their tier in the schedule'
+      : 'add one, or delete the file'
+  return `no test belongs to ${tiers.join(' or ')} (${advice})`
 }
 
 /** @param {TestFile} file */
@@ -179,7 +207,11 @@ function nameOf({ path }) {
  */
 function append(variable, lines) {
   const file = process.env[variable]
-  if (file) appendFileSync(file, lines.map((line) => `${line}\n`).join(''))
+  try {
+    if (file) appendFileSync(file, lines.map((line) => `${line}\n`).join(''))
+  } catch (error) {
+    refuse(`${variable} must name a file that can be written: ${error instanceof Error ? error.message : error}`)
+  }
   return Boolean(file)
 }
 

@@ -14,8 +14,6 @@ export const TIERS = ['quick', 'ci', 'more', 'tools', 'release', 'compare']
  */
 
 const ROW = /^(?<tier>\w+)\s+(?:(?<folder>\S+\/)|(?<name>\S+\.[cm]?js)(?:\s+(?<flag>alone|slow))?)(?:\s+#.*)?$/
-/** No tier would select both such a test and its parent. */
-const TAGGED_SUBTEST = /\bt\.test\(\s*(['"`]).*?\1,\s*\{[^}]*\btags: /
 const COMPARISON = 'compare.mjs'
 
 /**
@@ -39,16 +37,14 @@ export function readSchedule(table) {
   }
   return paths.map((path) => {
     const { tier, flag } = files.get(path) ?? { tier: defaultTier(path) }
-    const source = readFileSync(path, 'utf8')
-    if (TAGGED_SUBTEST.test(source)) throw new Error(`${relative(root, path)}: only a top-level test may have a tag`)
-    const tags = tagsIn(source).filter((tag) => tag !== tier)
+    const tags = tagsIn(readFileSync(path, 'utf8')).filter((tag) => tag !== tier)
     return { path, tier, tags, isAlone: flag === 'alone', isSlow: flag === 'slow' }
   })
 }
 
 /**
  * The tiers that a file has in the form `tags: ['more']`, also after a condition. Loading it to ask would run its
- * setup. A test whose tag is not found here runs in its file's tier, so none is lost.
+ * setup. ESLint refuses other forms (scripts/lint/tag-rules.mjs).
  * @param {string} source
  */
 const tagsIn = (source) => TIERS.filter((tier) => new RegExp(`\\btags: [^}]*\\['${tier}'\\]`).test(source))

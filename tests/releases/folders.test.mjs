@@ -82,7 +82,7 @@ test('an older folder has the current version before a broker changes its index'
 const checkJobs = async (cluster) => assert.deepEqual(await run(await openJobs(cluster, 'uploads'), until), RAN)
 
 for (const release of since('3576a2af')) {
-  const options = { tags: ageOf(release) > 1 ? ['more'] : [] }
+  const isOld = ageOf(release) > 1
   const isSince = (commit) => since(commit).includes(release)
   const check = async (t, cluster) => {
     const amqpUrl = await checkQueues(t, cluster)
@@ -93,11 +93,11 @@ for (const release of since('3576a2af')) {
     if (isSince('9ff9baa2')) await checkTopicPermission(t, amqpUrl)
   }
 
-  test(`a data folder of ${release} opens whole, with its queues`, options, async (t) => {
+  test(`a data folder of ${release} opens whole, with its queues`, { tags: isOld ? ['more'] : [] }, async (t) => {
     await check(t, await openWhole(t, `${release}/folder.json.gz`))
   })
 
-  test(`a snapshot of ${release} with queues is restored whole`, options, async (t) => {
+  test(`a snapshot of ${release} with queues is restored whole`, { tags: isOld ? ['more'] : [] }, async (t) => {
     const cluster = await open(t, { config: { 'log.retention.ms': -1 } })
     await cluster.restore(kept(`${release}/queues.zip.gz`))
     const { contents } = JSON.parse(kept(`${release}/folder.json.gz`).toString())

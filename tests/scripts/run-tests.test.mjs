@@ -124,8 +124,8 @@ test('a file without a test of its tier fails the run', { tags: ['ci'] }, async 
   const { run } = await prepare(t, { empty: PLAIN, tagged })
   const { code, printed } = await run('quick').ended
   assert.equal(code, 1)
-  assert.match(printed, /^no test belongs to quick: empty.test.mjs$/m)
-  assert.match(printed, /^no test belongs to quick: tagged.test.mjs$/m)
+  assert.match(printed, /^no test belongs to quick \(add one, or delete the file\): empty.test.mjs$/m)
+  assert.match(printed, /^no test belongs to quick \(.*give the file a row with their tier.*\): tagged.test.mjs$/m)
 })
 
 test(
@@ -204,7 +204,13 @@ test('a wrong tier, setting, place or row gets a sentence', async (t) => {
   await refused(/^tabmq: usage: /, 'slow')
   await refused(/^tabmq: TABMQ_JOBS must be a whole number/, 'quick', { TABMQ_JOBS: '0' })
   await refused(/^tabmq: the schedule has no tests of more\n$/, 'more')
-  await refused(/^tabmq: the schedule has no tests of quick in the file or folder pla\n$/, 'quick pla')
+  await refused(/^tabmq: there is no file or folder \.\/pla\n$/, 'quick ./pla')
+  await refused(/^tabmq: there is no tier, file or folder mroe: the tiers are quick, ci, /, 'quick mroe')
+  await refused(/^tabmq: plain.test.mjs has no tests of ci, only of quick\n$/, 'ci plain.test.mjs')
+  await refused(/^tabmq: the schedule has no test file at schedule.txt\n$/, 'quick schedule.txt')
+  await refused(/^tabmq: TABMQ_SKIPS must name a file.*missing.*\n$/, 'quick', { TABMQ_SKIPS: path('missing/skips') })
+  for (const TABMQ_SCHEDULE of ['.', 'missing/schedule.txt'])
+    await refused(/^tabmq: TABMQ_SCHEDULE must name a file/, 'quick', { TABMQ_SCHEDULE })
   for (const [rows, words] of Object.entries({
     'quick renamed.test.mjs': /schedule.txt:1: there is no test file renamed.test.mjs/,
     'quick ./\nci renamed/': /schedule.txt:2: there is no test file in renamed\//,
@@ -219,8 +225,4 @@ test('a wrong tier, setting, place or row gets a sentence', async (t) => {
     await writeFile(path('schedule.txt'), rows)
     await refused(words, 'quick')
   }
-  await writeFile(path('schedule.txt'), 'quick ./')
-  const options = '{ tags: [] }'
-  await writeFile(path('plain.test.mjs'), `${PLAIN}test('whole', (t) => t.test('part', ${options}, () => {}))`)
-  await refused(/plain.test.mjs: only a top-level test may have a tag/, 'quick')
 })

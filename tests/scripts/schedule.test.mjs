@@ -1,6 +1,6 @@
 // Every test is run by some command.
 import assert from 'node:assert/strict'
-import { readFileSync, readdirSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { TIERS, readSchedule } from '../../scripts/lib/schedule.mjs'
 import { fromRoot } from '../support/root.mjs'
@@ -17,12 +17,17 @@ async function stepsOf(tier) {
   return steps
 }
 
-test('tests/schedule.txt gives each test file a tier', () => {
+test('each file that is named like a test has a tier', () => {
   const scheduled = readSchedule(fromRoot('tests/schedule.txt')).map(({ path }) => path)
-  const found = readdirSync(fromRoot('tests'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => /(\.test\.\w+|[\\/]compare\.mjs)$/.test(name) && !name.includes('node_modules'))
-    .map((name) => fromRoot(`tests/${name}`))
-  assert.deepEqual(scheduled.sort(), found.sort())
+  // Outside the folders of tests, names such as topic-spec.js and run-tests.mjs are no tests.
+  const names = [
+    '{tests,lab}/**/{*[._-]{test,spec}{,s}.{,c,m}{js,ts},compare.mjs}',
+    '{benches,scripts,src,www}/**/*.{test,spec}{,s}.{,c,m}{js,ts}',
+  ]
+  const found = globSync(names, { cwd: fromRoot('.'), exclude: ['**/node_modules'] }).map((name) => fromRoot(name))
+  const lost = found.filter((path) => !scheduled.includes(path))
+  assert.deepEqual(lost, [], `only tests/**/*.test.mjs run, so rename or move ${lost.join(', ')}`)
+  assert.equal(found.length, scheduled.length)
 })
 
 test('a make target runs each tier of the schedule', async () => {

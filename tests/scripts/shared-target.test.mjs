@@ -61,34 +61,38 @@ async function cloneIn(home, name, variables) {
   }
 }
 
-for (const { setting, config = '', variable, tags = [] } of [
-  { setting: 'target-dir in a config file', config: 'target-dir = "builds"', tags: ['ci'] },
+for (const { setting, config = '', variable, isInCi } of [
+  { setting: 'target-dir in a config file', config: 'target-dir = "builds"', isInCi: true },
   { setting: 'build-dir', config: 'target-dir = "finished"\nbuild-dir = "builds"' },
   { setting: 'CARGO_TARGET_DIR', variable: 'CARGO_TARGET_DIR' },
   { setting: 'CARGO_BUILD_TARGET_DIR', variable: 'CARGO_BUILD_TARGET_DIR' },
 ])
-  test(`with ${setting}, each clone builds and cleans only its own files`, { skip, tags }, async (t) => {
-    const home = await mkdtemp(join(tmpdir(), 'tabmq 홍길동-'))
-    defer(t, () => rm(home, { recursive: true }))
-    const shared = join(home, 'builds')
-    await write(join(home, '.cargo/config.toml'), `[build]\n${config}\n`)
-    await write(join(home, `tabmq/wasm-bindgen-${BINDGEN}/bin/wasm-bindgen`), BINDGEN_STAND_IN)
-    await write(join(shared, 'other-project'), '')
+  test(
+    `with ${setting}, each clone builds and cleans only its own files`,
+    { skip, tags: isInCi ? ['ci'] : [] },
+    async (t) => {
+      const home = await mkdtemp(join(tmpdir(), 'tabmq 홍길동-'))
+      defer(t, () => rm(home, { recursive: true }))
+      const shared = join(home, 'builds')
+      await write(join(home, '.cargo/config.toml'), `[build]\n${config}\n`)
+      await write(join(home, `tabmq/wasm-bindgen-${BINDGEN}/bin/wasm-bindgen`), BINDGEN_STAND_IN)
+      await write(join(shared, 'other-project'), '')
 
-    const variables = variable ? { [variable]: '../builds' } : {}
-    // Both sources are older than the first output, so Cargo would take that output for current in both.
-    const one = await cloneIn(home, 'one', variables)
-    const two = await cloneIn(home, 'two', variables)
+      const variables = variable ? { [variable]: '../builds' } : {}
+      // Both sources are older than the first output, so Cargo would take that output for current in both.
+      const one = await cloneIn(home, 'one', variables)
+      const two = await cloneIn(home, 'two', variables)
 
-    assert.equal(await one.build(), 'one')
-    assert.equal(await two.build(), 'two')
-    assert.equal(await one.build(), 'one')
-    await two.cargo('check')
-    assert.equal((await readdir(shared)).length, 3)
+      assert.equal(await one.build(), 'one')
+      assert.equal(await two.build(), 'two')
+      assert.equal(await one.build(), 'one')
+      await two.cargo('check')
+      assert.equal((await readdir(shared)).length, 3)
 
-    await one.clean()
-    assert.equal(existsSync(join(one.cwd, 'dist')), false)
-    assert.equal((await readdir(shared)).length, 2)
-    await two.clean()
-    assert.deepEqual(await readdir(shared), ['other-project'])
-  })
+      await one.clean()
+      assert.equal(existsSync(join(one.cwd, 'dist')), false)
+      assert.equal((await readdir(shared)).length, 2)
+      await two.clean()
+      assert.deepEqual(await readdir(shared), ['other-project'])
+    },
+  )

@@ -25,7 +25,7 @@ import { NEXT_OFFLINE, STRICT_POLICY, run, startServer } from './tools.mjs'
  * @property {Record<string, string>} [headers]
  * @property {string[]} [start] the command that serves its build, if it has no `output`
  * @property {boolean} [reloadsPage] true if the dev server reloads the page when a script changes
- * @property {string[]} [tags] its tests' tier
+ * @property {boolean} [onlyForRelease]
  */
 
 const vite = { project: '.', dev: ['vite/bin/vite.js', '--host=127.0.0.1'], output: 'dist', headers: STRICT_POLICY }
@@ -36,14 +36,14 @@ const EXAMPLES = {
   React: { ...vite, page: 'react/', component: 'react/App.jsx' },
   Vue: { ...vite, page: 'vue/', component: 'vue/App.vue' },
   Svelte: { ...vite, page: 'svelte/', component: 'svelte/App.svelte' },
-  Next: { project: 'next', component: 'react/App.jsx', dev: next('dev'), start: next('start'), tags: ['release'] },
+  Next: { project: 'next', component: 'react/App.jsx', dev: next('dev'), start: next('start'), onlyForRelease: true },
   Angular: {
     project: 'angular',
     component: 'angular/src/app.ts',
     dev: ['@angular/cli/bin/ng.js', 'serve', '--host=127.0.0.1'],
     output: 'angular/dist/shop/browser',
     reloadsPage: true,
-    tags: ['release'],
+    onlyForRelease: true,
   },
 }
 
@@ -207,12 +207,12 @@ const built = new Set()
 test("the guide's React component receives its order", LIMIT, (t) => checkGuide(t, root))
 
 for (const [name, example] of Object.entries(EXAMPLES)) {
-  const { project, page = '', dev, start, output, headers = {}, tags = [] } = example
+  const { project, page = '', dev, start, output, headers = {}, onlyForRelease } = example
   const cwd = join(root, project)
 
   test(
     `${name}: two tabs of the production build share the list, and one takes over`,
-    { ...LIMIT, tags },
+    { ...LIMIT, tags: onlyForRelease ? ['release'] : [] },
     async (t) => {
       if (cwd !== root) await install(cwd)
       if (!built.has(cwd)) await npm(cwd, 'run', 'build')
@@ -223,8 +223,12 @@ for (const [name, example] of Object.entries(EXAMPLES)) {
       await checkTabs(await openChromium(t), new URL(page, url).href)
     },
   )
-  test(`${name}: on the dev server, only the latest code gets messages`, { ...LIMIT, tags }, async (t) => {
-    const url = await startServer(t, dev, { cwd })
-    await checkEdits(t, await (await openChromium(t)).open(url + page), root, example)
-  })
+  test(
+    `${name}: on the dev server, only the latest code gets messages`,
+    { ...LIMIT, tags: onlyForRelease ? ['release'] : [] },
+    async (t) => {
+      const url = await startServer(t, dev, { cwd })
+      await checkEdits(t, await (await openChromium(t)).open(url + page), root, example)
+    },
+  )
 }
