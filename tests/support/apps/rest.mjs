@@ -28,7 +28,8 @@ export function restServer() {
 
     apply({ id, topic, key, value, base }) {
       const path = `${topic}/${key}`
-      const [row, present] = [value?.json() ?? null, server.rows.get(path)]
+      const row = value?.json() ?? null
+      const present = server.rows.get(path)
       if (answers.has(id)) return json(200, answers.get(id))
       if (base && !present) return json(404, { error: 'No such row' })
       if (present?.version !== base?.json().version) return json(412, { error: 'Changed meanwhile' })

@@ -49,7 +49,7 @@ export function checkOptions(given) {
 /** @param {{ topic: unknown, topics: unknown }} options */
 function topicsOf({ topic, topics: given }) {
   if (given === undefined) return [appTopicOf(topic)]
-  const topics = listOf(given, 'topics')
+  const topics = listOf(/** @type {unknown[]} */ (given), 'topics')
   if (topic !== undefined) throw new TabmqOptionError('topics', 'replaces topic, so pass only one of them')
   if (topics.length === 0 || topics.length > TOPICS_MAX)
     throw new TabmqOptionError('topics', `must have 1 to ${TOPICS_MAX} names`)

@@ -1,5 +1,5 @@
-// The events of the journal, and the state that they add up to. It does no I/O, so every thread gets the same state from
-// the same log. docs/dev/sync.md has the invariants. Each record's value is one event as JSON, with `version: 1`.
+// The events of the journal, and the state that they add up to. It does no I/O, so every thread gets the same state
+// from the same log. docs/dev/sync.md has the invariants. A record's value is an event as JSON, with its `version`.
 import { TableChanges } from './table-changes.js'
 
 /** @import { Packed } from './encoding.js' */
@@ -28,12 +28,12 @@ const SMALL_STEP = 2 ** -20
  * @typedef {[table: number, key: string, value: Packed, timestamp: number, base?: Packed]} WrittenRow
  * @typedef {{ type: 'write', tables: [topic: string, topicId: string][], changes: WrittenRow[] }} Write
  *
- * @typedef {{ type: 'bind', binding: Binding, actions: Action[] }} Bind replaces a table's part, unless it has that topic
+ * @typedef {{ type: 'bind', binding: Binding, actions: Action[] }} Bind replaces a table's part for another topic
  * @typedef {{ type: 'move', binding: Binding }} Move keeps a table's part for the topic that a restore has written
  * @typedef {{ type: 'step', after: [topic: string, turn: string][], actions: Action[] }} Step
  * @typedef {{ type: 'decide', topic: string, change: string, action: 'retry' | 'cancel' }} Decide
- * @typedef {{ type: 'checkpoint', at: number, lastPlace: number, tables: SavedTable[] }} Checkpoint `at`: the offset that
- *   it gets if no event comes between
+ * @typedef {{ type: 'checkpoint', at: number, lastPlace: number, tables: SavedTable[] }} Checkpoint
+ *   `at`: the offset that it gets if no event comes between
  * @typedef {Write | Bind | Move | Step | Decide | Checkpoint} Event
  */
 

@@ -6,8 +6,8 @@ import { fromBase64, toBase64, utf8Text } from '../../records/index.js'
 /** @import { Decode } from '../consumer/decoding.js' */
 
 /**
- * A value in a form that JSON can hold and `===` can compare: its text if it is UTF-8, and otherwise `BINARY` and base64.
- * Null is no row.
+ * A value in a form that JSON can hold and `===` can compare: its text if it is UTF-8, and otherwise `BINARY` and
+ * base64. Null is no row.
  * @typedef {string | null} Packed
  */
 

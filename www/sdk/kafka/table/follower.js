@@ -144,6 +144,8 @@ export class Follower {
     const { signal } = this.#ending
     while (!signal.aborted) {
       await sleep(CHECK_MS, signal)
+      const { closed } = this.#parts.shared
+      if (closed.aborted && !signal.aborted) return this.#parts.onError(closed.reason)
       // Needless requests would keep the brokers awake, and use up injected faults.
       if (!this.#parts.shared.watch || this.reader?.hasEnded || this.#checksLeft > 0) await this.#checkTopicId()
     }

@@ -168,7 +168,10 @@ export class Journal {
   /** @param {boolean} isNew */
   #tell(isNew) {
     for (const listener of [...this.#listeners]) listener.changed(isNew)
-    for (const { touched } of this.state.tables.values()) touched.clear()
+    for (const { touched, released } of this.state.tables.values()) {
+      touched.clear()
+      released.clear()
+    }
   }
 
   /** @param {Error} error */

@@ -25,7 +25,8 @@ import { View } from './view.js'
 /**
  * A table or an outbox that holds a replica open.
  * @typedef {object} ReplicaUser
- * @property {(keys: string[]) => void} changed with the keys whose row or status has changed, if any
+ * @property {(keys: string[]) => void} [changed] with the keys whose row or status has changed, if any
+ * @property {() => void} [read] is called after any records of either log
  * @property {(error: Error) => void} failed
  * @property {() => boolean} needsTopic true if a deleted topic is to be created again
  */
@@ -43,10 +44,10 @@ export class Replica {
   #writes = new Map()
 
   /**
-   * The keys that the journal has released, while the reader has yet to read their rows.
-   * @type {Set<string>}
+   * The rows that the journal has released, while the reader has yet to read them.
+   * @type {Map<string, Packed>}
    */
-  #deferred = new Set()
+  #deferred = new Map()
 
   #journalListener = {
     changed: (/** @type {boolean} */ isNew) => this.#journalChanged(isNew),
@@ -165,7 +166,7 @@ export class Replica {
 
   /** @param {string} key */
   refresh(key) {
-    this.#tell(this.#cover(key) ? [key] : [])
+    if (this.#cover(key)) for (const user of this.#users) user.changed?.([key])
   }
 
   /**
@@ -200,12 +201,8 @@ export class Replica {
     const change = tail.lastChanges.get(key) ?? entry?.changes.at(-1)
     if (change) return { value: change.value, status: 'error' in change && change.error ? 'failed' : 'waiting' }
     if (server === undefined && entry) server = (tail.lastRows.get(key) ?? { value: entry.server }).value
-    if (server !== undefined) return { value: server, status: 'synced' }
-
-    const shown = this.view.covers.get(key)
-    if (!shown || !this.isBehind) return undefined
-    this.#deferred.add(key)
-    return shown
+    if (server === undefined) server = this.#deferred.get(key)
+    return server === undefined ? undefined : { value: server, status: 'synced' }
   }
 
   /**
@@ -215,7 +212,8 @@ export class Replica {
    */
   #cover(key, isRewritten = false) {
     const { covers } = this.view
-    const [old, cover] = [covers.get(key), this.#coverOf(key, this.#writes.get(key))]
+    const old = covers.get(key)
+    const cover = this.#coverOf(key, this.#writes.get(key))
     if (old && cover && old.value === cover.value && old.status === cover.status) return false
     if (cover) covers.set(key, cover)
     else covers.delete(key)
@@ -231,11 +229,9 @@ export class Replica {
   /** @param {string[]} keys */
   #topicChanged(keys) {
     this.configs.sawRecords()
-    const changed = keys.filter((key) => this.#cover(key, true))
-    if (this.#deferred.size > 0 && !this.isBehind) {
-      for (const key of this.#deferred) if (this.#cover(key)) changed.push(key)
-      this.#deferred.clear()
-    }
+    const caughtUp = this.#deferred.size > 0 && !this.isBehind ? [...this.#deferred.keys()] : []
+    if (caughtUp.length > 0) this.#deferred.clear()
+    const changed = keys.filter((key) => this.#cover(key, true)).concat(caughtUp.filter((key) => this.#cover(key)))
     this.#tell(changed)
   }
 
@@ -247,11 +243,24 @@ export class Replica {
     const isRebound = table?.epoch !== rows.tail?.epoch
     // The new tail begins among the records that were read.
     if (isRebound && table && rows.hasRecords) return this.follower.reload()
-    if (isRebound) rows.tail = table && new Tail(table)
+    if (isRebound) {
+      rows.tail = table && new Tail(table)
+      this.#deferred.clear()
+    } else if (table && this.isBehind) this.#defer(table, isNew)
 
     const followed = table ? (rows.tail?.follow(table) ?? []) : []
     const keys = isNew || isRebound ? this.#coverableKeys() : [...(table?.touched ?? []), ...followed]
     this.#tell(keys.filter((key) => this.#cover(key)))
+  }
+
+  /**
+   * @param {import('./table-changes.js').TableChanges} table
+   * @param {boolean} isNew if so, the events that have released the keys are gone, and the table keeps what it shows
+   */
+  #defer({ entries, released }, isNew) {
+    for (const [key, { value }] of isNew ? this.view.covers : [])
+      if (!entries.has(key) && !this.#writes.has(key)) this.#deferred.set(key, value)
+    for (const [key, value] of released) this.#deferred.set(key, value)
   }
 
   /** @param {Rows} rows */
@@ -280,7 +289,10 @@ export class Replica {
 
   /** @param {string[]} keys */
   #tell(keys) {
-    for (const user of this.#users) user.changed(keys)
+    for (const user of this.#users) {
+      user.changed?.(keys)
+      user.read?.()
+    }
   }
 
   /** @param {Error} error */

@@ -3,7 +3,7 @@
 /** @import { Packed } from './encoding.js' */
 /** @import { PlainError } from '../../outbox/errors.js' */
 
-/** How many ids of finished changes and decisions are kept. A change's record in the topic may be read after its end. */
+/** How many ids of ended changes and of decisions are kept. A change's record may be read after its end. */
 const RECENT_MAX = 256
 
 /**
@@ -96,6 +96,12 @@ export class TableChanges {
    * @type {Set<string>}
    */
   touched = new Set()
+
+  /**
+   * The rows of those among them that are released.
+   * @type {Map<string, Packed>}
+   */
+  released = new Map()
 
   /** Counts what changes the list of failed changes. */
   failuresVersion = 0
@@ -258,6 +264,7 @@ export class TableChanges {
   /** @param {string} key */
   release(key) {
     if (!this.settled.delete(key)) return
+    this.released.set(key, this.entries.get(key)?.server ?? null)
     this.entries.delete(key)
     this.touched.add(key)
   }

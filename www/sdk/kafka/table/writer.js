@@ -25,8 +25,8 @@ const AHEAD_MS = 10_000
 let lastWrite = { topic: '', time: 0 }
 
 /**
- * The time of a write. It rises whenever the table changes, so an outbox that starts later finds the order of the calls.
- * Undefined if a fake clock hides the date.
+ * The time of a write. It rises whenever the table changes, so an outbox that starts later finds the order of the
+ * calls. Undefined if a fake clock hides the date.
  * @param {string} topic
  */
 function timeOfWrite(topic) {

@@ -139,6 +139,7 @@ export class Puller {
    */
   async #fetch(cursor, signal) {
     const { host, tables } = this.#parts
+    /** @type {unknown} */
     let result
     try {
       result = await this.#pull(structuredClone(cursor), { signal })
@@ -146,10 +147,10 @@ export class Puller {
       return /** @type {Failure} */ (await judge(() => Promise.reject(error), POLICY))
     }
     if (tagOf(result) === 'Response') {
-      const { ok, redirected } = result
-      const verdict = ok && !redirected ? 'accepted' : await judge(() => result, POLICY)
+      const response = /** @type {Response} */ (result)
+      const verdict = response.ok && !response.redirected ? 'accepted' : await judge(() => response, POLICY)
       if (typeof verdict !== 'string') return verdict
-      result = await result.json()
+      result = await response.json()
     }
 
     const page = await pageOf(result, host, tables)

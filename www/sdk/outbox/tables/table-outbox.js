@@ -49,7 +49,8 @@ export class TableOutbox {
     this.#host = host
     this.#hold = new Hold(changed, host.signal)
     this.#election = new Election(host, changed)
-    this.#tables = new Tables(host, { changed, failed: host.crash }, this.#ending.signal)
+    this.#tables = new Tables(host, { read: changed, failed: host.crash }, this.#ending.signal)
+    host.closed.addEventListener('abort', () => this.stop(), { signal: this.#ending.signal })
   }
 
   async start() {

@@ -30,7 +30,7 @@ export class Tidier {
   get hasWork() {
     const { tables } = this.#parts
     const isUntidy = (/** @type {TableChanges} */ table) =>
-      table.settled.size > 0 || !this.#committed.has(table.epoch) || this.#isCommitDue(table) || this.#hasOldHold(table)
+      table.settled.size > 0 || !this.#committed.has(table.epoch) || this.#isCommitDue(table) || this.#lacksHold(table)
     return tables.tails.some(({ isEmpty }) => !isEmpty) || tables.all.some(isUntidy) || this.#isCheckpointDue
   }
 
@@ -40,8 +40,8 @@ export class Tidier {
   }
 
   /** @param {TableChanges} table */
-  #hasOldHold({ hold }) {
-    return hold !== null && this.#parts.hold.current === null
+  #lacksHold({ hold }) {
+    return hold?.until !== this.#parts.hold.current?.until
   }
 
   get #entryCount() {
@@ -57,12 +57,12 @@ export class Tidier {
   }
 
   async run() {
-    const { host, tables, election, signal } = this.#parts
+    const { host, tables, election, hold, signal } = this.#parts
     await absorb(host, tables, signal)
     if (await this.#copyRows()) await absorb(host, tables, signal)
 
-    const lifted = tables.all.filter((table) => this.#hasOldHold(table))
-    if (lifted.length > 0) await tables.step(lifted.map(({ binding }) => ['hold', binding.topic, null]))
+    const outdated = tables.all.filter((table) => this.#lacksHold(table))
+    if (outdated.length > 0) await tables.step(outdated.map(({ binding }) => ['hold', binding.topic, hold.current]))
 
     for (const table of tables.all) {
       const { epoch, binding } = table
