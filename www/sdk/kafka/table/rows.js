@@ -108,8 +108,8 @@ export class Rows {
     // Without a copy, one row would keep all bytes of its fetch in memory.
     const value = message.value && (this.#parts.decode ? packed(message.value) : message.value.slice())
     const isOutdated = key !== null && reader.partitionCount > 1 && !this.#claim(key, partition, message)
-    if (tail && (!isOutdated || kindOf(message) === 'change')) {
-      const before = key === null || reader.isLoaded || this.values.has(key) ? this.storedAt(key ?? '') : undefined
+    if (tail?.reaches(partition, message) && (!isOutdated || kindOf(message) === 'change')) {
+      const before = key === null ? null : (this.storedAt(key) ?? (reader.isLoaded ? null : undefined))
       tail.add(partition, message, { key, value: packed(value), before })
     }
     if (key === null || isOutdated) return undefined

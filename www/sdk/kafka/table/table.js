@@ -182,10 +182,14 @@ export class Table {
    * @param {Packed | import('./writer.js').Update} value
    * @param {import('../../index.js').TableWriteOptions} [options]
    */
-  #write(key, value, options = {}) {
+  #write(key, value, options) {
     this.#closing.signal.throwIfAborted()
     appTopicOf(this.#topic)
-    return this.#writer.write(wellFormed(checkKey(key), 'key'), value, check(options, WRITE_OPTIONS).upstream)
+    return this.#writer.write(
+      wellFormed(checkKey(key), 'key'),
+      value,
+      options === undefined || check(options, WRITE_OPTIONS).upstream,
+    )
   }
 
   /**

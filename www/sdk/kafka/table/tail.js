@@ -26,7 +26,7 @@ export const COPY = { ...NOT_UPSTREAM, [CHANGE_HEADER]: 'copy' }
 
 /** @param {KafkaMessage} message */
 export function kindOf({ headers }) {
-  if (String(headers[UPSTREAM_HEADER]) !== 'false') return 'change'
+  if (headers[UPSTREAM_HEADER]?.toString() !== 'false') return 'change'
   return String(headers[CHANGE_HEADER]) === COPY[CHANGE_HEADER] ? 'copy' : 'row'
 }
 
@@ -73,13 +73,21 @@ export class Tail {
   }
 
   /**
+   * True if a record belongs to it.
+   * @param {number} partition
+   * @param {KafkaMessage} message
+   */
+  reaches(partition, { offset }) {
+    return Number(offset) >= (this.table.binding.positions[partition] ?? 0)
+  }
+
+  /**
    * @param {number} partition
    * @param {KafkaMessage} message
    * @param {Pick<TailRecord, 'key' | 'value' | 'before'>} row
    */
   add(partition, message, { key, value, before }) {
     const offset = Number(message.offset)
-    if (offset < (this.table.binding.positions[partition] ?? 0)) return
     const kind = kindOf(message)
     const id = message.headers[CHANGE_HEADER]?.toString()
     const isUntaken = kind === 'change' && !(id && this.table.knows(id))

@@ -119,7 +119,9 @@ export class Writer {
   get #mustWait() {
     const isNewProducer = this.#lastProducer !== undefined && this.#lastProducer !== this.#producer
     return (
-      !this.#replica.configs.isWritable || isNewProducer || [...this.#held.keys()].some((one) => this.#follows(one))
+      !this.#replica.configs.isWritable ||
+      isNewProducer ||
+      (this.#held.size > 0 && [...this.#held.keys()].some((one) => this.#follows(one)))
     )
   }
 

@@ -125,6 +125,7 @@ export class Sender {
     const records = batch.map((item) => upstreamRecordOf(item, item.table.baseOf(item.change)))
     const sent = batch.map(({ table, change: { id, key } }) => ({ topic: table.binding.topic, id, key }))
     const isOverRow = batch.some(({ table, change }) => rowOf({ table, change }) !== table.baseOf(change))
+    const { writeCount } = tables
     const wasOffline = network.track()
     const ending = new AbortController()
     signal.throwIfAborted()
@@ -136,7 +137,7 @@ export class Sender {
     ).finally(() => (this.#running = undefined))
 
     if (verdict === 'accepted') {
-      const isAnswered = await absorb(host, tables, signal)
+      const isAnswered = tables.writeCount === writeCount ? () => false : await absorb(host, tables, signal)
       /** @type {Action[]} */
       const accepts = sent.map(({ topic, id, key }) => ['accept', topic, id, isAnswered(topic, key)])
       return this.#delivered(accepts, isOverRow ? this.#puller?.rewind() : undefined)

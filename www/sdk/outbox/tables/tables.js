@@ -15,6 +15,8 @@ export class Tables {
   #user
   /** @type {Set<Promise<unknown>>} */
   #localWrites = new Set()
+  /** Rises with each write that this thread begins. */
+  writeCount = 0
 
   /**
    * @param {import('../upstream.js').Host} host
@@ -38,6 +40,7 @@ export class Tables {
     const onWrite = (topic, stored) => {
       if (!topics.includes(topic)) return
       const forget = () => this.#localWrites.delete(stored)
+      this.writeCount++
       this.#localWrites.add(stored)
       stored.then(forget, forget)
     }
