@@ -132,6 +132,106 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     },
   )
 
+  await scene('a correction that needs a later folder is tried again behind it', async ({ server, start, ...app }) => {
+    await Promise.all([
+      app.notes.put('7', { bad: true }),
+      app.folders.put('f', {}),
+      app.notes.put('7', { folder: 'f' }),
+    ])
+    const outbox = await start()
+    await outbox.flush()
+    assert.deepEqual(server.applied, ['folders/f', 'notes/7'])
+    return outbox
+  })
+
+  await scene('many stuck changes let the others pass in their order', async ({ server, start, notes }) => {
+    server.before = ({ key }) => (key.text().startsWith('stuck') ? 500 : undefined)
+    await Promise.all(['stuck', 'free'].flatMap((name) => range(5).map((n) => notes.put(`${name}${n}`, {}))))
+    const outbox = await start()
+    await until('all have failed', () => outbox.getSnapshot().failed === 5)
+    assert.deepEqual(
+      server.applied,
+      [4, 0, 1, 2, 3].map((n) => `notes/free${n}`),
+    )
+    for (const { id } of await outbox.failed()) await outbox.cancel(id)
+    return outbox
+  })
+
+  await scene('retry replaces no row that failed() has not shown', async (app) => {
+    const { server, notes } = app
+    const outbox = await withRow(app)
+    server.set('notes/7', { title: 'Theirs' })
+    await notes.put('7', { title: 'Mine' })
+    await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+    const [{ id, base }] = await outbox.failed()
+    server.set('notes/7', { title: 'Theirs again' })
+    server.set('notes/8', {})
+    await until('it is pulled', () => notes.get('8') ?? void outbox.tryNow())
+    await outbox.retry(id)
+    await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+    assert.deepEqual([base.json().title, (await outbox.failed())[0].base.json().title], ['Theirs', 'Theirs again'])
+    await outbox.retry(id)
+    return outbox
+  })
+
+  await scene('pages without a feed delete the rows that they lack, but none that is sent meanwhile', async (app) => {
+    const { server, notes } = app
+    let between = async () => {}
+    async function pull(cursor) {
+      const { rows } = await (await server.changesSince(0)).json()
+      const page = rows.filter(({ key, value }) => value && key < 'n' === !cursor)
+      if (!cursor) await between()
+      return cursor ? { rows: page } : { rows: page, cursor: 'n', more: true }
+    }
+    const outbox = await withRow(app, { pull })
+    server.set('notes/7', null)
+    between = () => notes.put('c', {})
+    outbox.tryNow()
+    await until('it is gone', () => !notes.get('7'))
+    between = async () => {}
+    assert.deepEqual([Boolean(notes.get('c')), server.applied], [true, ['notes/c']])
+    return outbox
+  })
+
+  await scene('a page is stored whole or not at all, and the state says why', async ({ server, start, notes }) => {
+    const row = { topic: 'notes', key: '7', value: {} }
+    const pages = [
+      [{ error: 'Log in' }, /rows is a list/],
+      [{ rows: [row, { ...row, key: 8 }] }, /row 1, whose key is no text/],
+      [{ rows: [row, { key: '8', value: {} }] }, /row 1 without the name of its topic/],
+      [{ rows: [row, { topic: 'notes', key: '8' }] }, /'8' of 'notes'.*no value/],
+      [{ rows: [row, { ...row, key: '8', value: 'x'.repeat(2 << 20) }] }, /max\.message\.bytes/],
+      [{ rows: [row], cursor: NaN }, /cursor/],
+      [{ rows: [row], more: true }, /new cursor/],
+      [new Response('<html>'), /JSON/],
+      [Response.json({}, { status: 401 }), /401/],
+    ]
+    let page = { rows: [] }
+    const outbox = await start({ pull: (cursor) => page ?? server.changesSince(cursor), retry: NEVER })
+    for (const [bad, reason] of pages) {
+      page = bad
+      outbox.tryNow()
+      await until(`it says ${reason}`, () => reason.test(outbox.getSnapshot().error?.message))
+    }
+    assert.deepEqual([outbox.getSnapshot().error.status, notes.get('7')], [401, undefined])
+    page = undefined
+    outbox.tryNow()
+    await until('the error is gone', () => outbox.getSnapshot().error === null)
+    return outbox
+  })
+
+  await scene('a record that a consumer writes back with its headers is a change of its own', async (app) => {
+    const { server, start, kafka, notes } = app
+    const outbox = await start()
+    await notes.put('7', { title: 'Tea' })
+    await outbox.flush()
+    const [{ key, headers }] = await recordsOf('notes')
+    await kafka.producer().send({ topic: 'notes', messages: [{ key, headers, value: '{"title":"Jam"}' }] })
+    await outbox.flush()
+    assert.equal(server.all['notes/7'].title, 'Jam')
+    return outbox
+  })
+
   await scene('a stuck change fails when a later one is accepted, or its row is gone', async (app) => {
     const { server, folders, notes } = app
     const outbox = await withRow(app)

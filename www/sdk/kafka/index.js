@@ -42,7 +42,7 @@ export {
   byPlace,
   encoded,
   eventText,
-  kindOf,
+  firstPlaceOf,
   openReplicas,
   packed,
   recordOf,

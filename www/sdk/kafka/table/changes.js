@@ -20,7 +20,7 @@ const SMALL_STEP = 2 ** -20
  *   | ['hold', string, hold: TableChanges['hold']]
  *   | ['try', string, id: string]
  *   | ['fail', string, id: string, error: NonNullable<Change['error']>]
- *   | ['accept', string, id: string, isAnswered: boolean]} Action
+ *   | ['accept', string, id: string, answer?: Packed]} Action
  */
 
 /**
@@ -31,7 +31,7 @@ const SMALL_STEP = 2 ** -20
  * @typedef {{ type: 'bind', binding: Binding, actions: Action[] }} Bind replaces a table's part for another topic
  * @typedef {{ type: 'move', binding: Binding }} Move keeps a table's part for the topic that a restore has written
  * @typedef {{ type: 'step', after: [topic: string, turn: string][], actions: Action[] }} Step
- * @typedef {{ type: 'decide', topic: string, change: string, action: 'retry' | 'cancel' }} Decide
+ * @typedef {{ type: 'decide', topic: string, change: string, action: 'retry' | 'cancel', base: Packed }} Decide
  * @typedef {{ type: 'checkpoint', at: number, lastPlace: number, tables: SavedTable[] }} Checkpoint
  *   `at`: the offset that it gets if no event comes between
  * @typedef {Write | Bind | Move | Step | Decide | Checkpoint} Event
@@ -147,11 +147,10 @@ export class Changes {
         if (change && action[0] === 'place') place(table, change, action[3])
         if (!change || change.error) continue
         if (action[0] === 'try') table.countTry(change)
-        if (action[0] === 'fail') table.fail(change, action[3])
+        if (action[0] === 'fail') table.fail(change, action[3], hasOvertaken(tables, change))
         if (action[0] === 'accept') reviveBehind(tables, table.accept(change, action[3]))
       }
     }
-    for (const table of tables) table.sort()
   }
 
   /**
@@ -164,7 +163,7 @@ export class Changes {
     const change = { ...written, place: Math.max(...tables.map(({ placedTo }) => placedTo)) + SMALL_STEP }
     const first = table.entryOf(change)?.changes[0]
     // A later write has replaced the failed change that this one would have replaced.
-    const isReplaced = first?.isCorrection && first.offset === undefined && first.tries === 0
+    const isReplaced = first?.isCorrection && first.offset === undefined && written.timestamp <= first.timestamp
     if (isReplaced || table.knows(change.id)) return
     table.placedTo = change.place
     this.lastPlace = Math.max(this.lastPlace, change.place)
@@ -175,11 +174,11 @@ export class Changes {
    * @param {string} id
    * @param {Decide} event
    */
-  #decide(id, { topic, change: changeId, action }) {
+  #decide(id, { topic, change: changeId, action, base }) {
     const table = this.tables.get(topic)
     const change = table?.byId.get(changeId)
     if (!table || !change?.error) return
-    if (action === 'retry') table.retry(change)
+    if (action === 'retry') table.retry(change, base)
     else table.remove(change)
     table.remember(id)
   }
@@ -193,6 +192,22 @@ export class Changes {
 function place(table, change, offset) {
   change.offset = offset
   table.placedTo = Math.max(table.placedTo, change.place)
+}
+
+/**
+ * True if a correction has gone ahead of a change that was written before it, and still waits.
+ * @param {TableChanges[]} tables
+ * @param {Change} change
+ */
+function hasOvertaken(tables, change) {
+  const { place, otherPlace = place } = change
+  if (otherPlace <= place) return false
+  for (const { waiting } of tables)
+    for (const other of waiting) {
+      if (other.place > otherPlace) break
+      if (other !== change) return true
+    }
+  return false
 }
 
 /**

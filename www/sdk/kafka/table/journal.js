@@ -4,6 +4,7 @@ import { randomText } from '../../platform/index.js'
 import { Producer } from '../producer/index.js'
 import { Changes, VERSION } from './changes.js'
 import { Follower } from './follower.js'
+import { waitAtMost } from './store.js'
 
 /** @import { KafkaMessage } from '../../index.js' */
 /** @import { Shared } from '../kafka.js' */
@@ -94,12 +95,14 @@ export const eventText = (event, id = randomText()) => ({
 /** The journal of one cluster. It is open while it has listeners. */
 export class Journal {
   #closed
+  #timeoutMs
   #follower
   /** @type {Set<JournalListener>} */
   #listeners = new Set()
   /** @type {{ id: string, event: Write, length: number, stored: Promise<unknown> } | null} */
   #round = null
   fold = new Fold()
+  isLoaded = false
 
   /**
    * For each table with writes that wait, the promise that the last one has been passed to a producer.
@@ -120,6 +123,7 @@ export class Journal {
   /** @param {Shared} shared */
   constructor(shared) {
     this.#closed = shared.closed
+    this.#timeoutMs = shared.client.requestTimeoutMs
     journals.set(shared.closed, this)
     /** Bound tables share it, so that a record and its event share a request. */
     this.producer = new Producer(shared, {
@@ -143,6 +147,7 @@ export class Journal {
       },
       onLoad: (fold) => {
         this.fold = fold
+        this.isLoaded = true
         this.#tell(true)
       },
       onError: (error) => this.#fail(error),
@@ -233,7 +238,10 @@ export class Journal {
     const event = { type: 'write', tables: [], changes: [] }
     const stored = inMicrotask(() => {
       if (this.#round?.id === id) this.#round = null
-      return this.append(eventText(event, id).text)
+      // A write that only its topic has is stored too, so it need not wait for a journal that is down.
+      return waitAtMost(this.#timeoutMs, 'The journal has not stored a change', () =>
+        this.append(eventText(event, id).text),
+      )
     })
     return { id, event, length: 0, stored }
   }

@@ -17,7 +17,7 @@ export function lockTable(topicId, waiting) {
     /** @returns {Promise<void> | undefined} */
     const hold = () => (waiting.aborted ? undefined : new Promise((release) => resolve(release)))
     const locks = globalThis.navigator?.locks
-    if (locks) return void locks.request(`tabmq table ${topicId}`, hold).catch(reject)
+    if (locks) return void locks.request(`tabmq table ${topicId}`, { signal: waiting }, hold).catch(reject)
 
     const held = Promise.resolve(lines.get(topicId)).then(hold)
     lines.set(topicId, held)

@@ -1,4 +1,4 @@
-// The tables that this thread has open. An outbox reads their rows, so that a topic is in memory only once.
+// The tables that this thread has open. An outbox that starts later reads their rows, and needs no copy.
 
 /** @import { Replica } from './replica.js' */
 

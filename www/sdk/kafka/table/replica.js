@@ -18,6 +18,7 @@ import { View } from './view.js'
  * @property {boolean} isChange false for the server's row
  * @property {Write | undefined} [previous] of the same key
  * @property {Packed} [seen] the row on which an update has run
+ * @property {{ base: Packed | undefined }} [rest] what a put has rested on at its call
  * @property {boolean} [isPassed] true once a producer has it
  * @property {boolean} [hasEnded]
  */
@@ -121,6 +122,11 @@ export class Replica {
     return table && table.epoch === this.rows?.tail?.epoch ? table : undefined
   }
 
+  /** True also while it loads, and while its topic is bound anew. */
+  get mayBeBound() {
+    return this.journal !== undefined && (!this.journal.isLoaded || this.journal.state.tables.has(this.topic))
+  }
+
   /** True if the rows are those of a reader that goes on. */
   get isCurrent() {
     return this.rows !== undefined && !this.rows.reader.hasEnded
@@ -144,7 +150,9 @@ export class Replica {
 
   /** @param {Write} write */
   begin(write) {
-    write.previous = this.#writes.get(write.key)
+    const last = this.#writes.get(write.key)
+    // Of several server's rows, only the last one can show.
+    write.previous = last && !last.isChange && !write.isChange ? last.previous : last
     this.#writes.set(write.key, write)
     this.refresh(write.key)
   }
@@ -191,7 +199,7 @@ export class Replica {
     for (let write = last; write; write = write.previous) {
       const { value, isChange } = write
       if (value === undefined) continue
-      if (!table || isChange) return { value, status: table ? 'waiting' : 'synced' }
+      if (!table || isChange) return { value, status: isChange && this.mayBeBound ? 'waiting' : 'synced' }
       if (server === undefined) server = value
     }
     const tail = this.rows?.tail
@@ -223,7 +231,9 @@ export class Replica {
     if (!only) return Boolean(cover) || isRewritten
     const isTopicsRow =
       only.value === (this.rows?.storedAt(key) ?? null) && this.view.rows.decoded.has(key) === (only.value !== null)
-    return only.status !== 'synced' || !isTopicsRow || (isRewritten && !old)
+    // A program's function may have read the timestamp or the headers, which only the topic's record has.
+    const isDecodedAnew = typeof this.decode === 'function' && 'row' in only
+    return only.status !== 'synced' || !isTopicsRow || (isRewritten && !old) || isDecodedAnew
   }
 
   /** @param {string[]} keys */

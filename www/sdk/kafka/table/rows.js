@@ -2,7 +2,7 @@
 import { breakIfDue, messageOf } from '../../base/index.js'
 import { partitionOfKey } from '../producer/index.js'
 import { decodedRow, packed, rowKeyOf } from './encoding.js'
-import { kindOf } from './tail.js'
+import { isChange } from './tail.js'
 
 /** @import { KafkaMessage } from '../../index.js' */
 /** @import { Reader } from './reader.js' */
@@ -108,7 +108,7 @@ export class Rows {
     // Without a copy, one row would keep all bytes of its fetch in memory.
     const value = message.value && (this.#parts.decode ? packed(message.value) : message.value.slice())
     const isOutdated = key !== null && reader.partitionCount > 1 && !this.#claim(key, partition, message)
-    if (tail?.reaches(partition, message) && (!isOutdated || kindOf(message) === 'change')) {
+    if (tail?.reaches(partition, message) && (!isOutdated || isChange(message))) {
       const before = key === null ? null : (this.storedAt(key) ?? (reader.isLoaded ? null : undefined))
       tail.add(partition, message, { key, value: packed(value), before })
     }

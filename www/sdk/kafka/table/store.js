@@ -2,7 +2,7 @@
 import { KafkaJSTimeout, inMicrotask } from '../../base/index.js'
 import { within } from '../../platform/index.js'
 import { keyBytesOf, sendable } from './encoding.js'
-import { NOT_UPSTREAM } from './tail.js'
+import { CHANGE_HEADER, NOT_UPSTREAM, markOf } from './tail.js'
 
 /** @import { Producer } from '../producer/index.js' */
 /** @import { Reader } from './reader.js' */
@@ -20,15 +20,17 @@ import { NOT_UPSTREAM } from './tail.js'
 /**
  * @param {Replica} replica a writable one
  * @param {Producer} producer
- * @param {{ key: string, value: import('./encoding.js').Packed, headers: Record<string, string> | undefined,
- *   timestamp?: number | undefined }} record
+ * @param {{ key: string, value: import('./encoding.js').Packed, isChange: boolean,
+ *   id?: string | undefined, timestamp?: number | undefined }} record id: see `CHANGE_HEADER`
  * @returns {Promise<Stored>}
  */
-export async function store(replica, producer, { key, value, headers, timestamp }) {
+export async function store(replica, producer, { key, value, isChange, id, timestamp }) {
   const { topic } = replica
   const rows = /** @type {Rows} */ (replica.rows)
   const { reader } = rows
   const { nextOffsets } = reader
+  const own = isChange ? undefined : NOT_UPSTREAM
+  const headers = id ? { ...own, [CHANGE_HEADER]: markOf(id, { topic, key, value }) } : own
   const bytes = key.isWellFormed() ? key : keyBytesOf(key)
   const message = { key: bytes, value: sendable(value), timestamp: rows.timestampFor(key) ?? timestamp, headers }
   const [{ partition, baseOffset }] = await producer.send({ topic, messages: [message] })

@@ -25,6 +25,7 @@ const RECENT_MAX = 256
  * @property {number} place in the order of all tables' changes
  * @property {PlainError | undefined} [error] set while it is failed
  * @property {boolean | undefined} [isCorrection] it has replaced a failed change
+ * @property {number | undefined} [otherPlace] a correction's own place, or the failed change's once it has gone back
  * @property {PlainError | undefined} [lastRefusal] set while it is sent once more after a correction
  *
  * @typedef {Written & Standing} Change
@@ -59,16 +60,16 @@ export const serverRowOf = ({ server, changes }) => (server === undefined ? (cha
  */
 export const byPlace = (a, b) => a.place - b.place
 
+/** @param {Change} change */
+export const firstPlaceOf = ({ place, otherPlace = place }) => Math.min(place, otherPlace)
+
 /** Only changes.js calls the methods that change it. */
 export class TableChanges {
   /** @type {Map<string, Change>} */
   byId = new Map()
 
-  /**
-   * The changes by their places.
-   * @type {Set<Change>}
-   */
-  order = new Set()
+  /** @type {Set<Change>} */
+  #waiting = new Set()
 
   /** @type {Map<string, Entry>} */
   entries = new Map()
@@ -87,6 +88,12 @@ export class TableChanges {
    * @type {Set<Change>}
    */
   failing = new Set()
+
+  /**
+   * The waiting changes that have replaced failed ones.
+   * @type {Set<Change>}
+   */
+  corrections = new Set()
 
   /** @type {Set<string>} */
   recent = new Set()
@@ -111,6 +118,7 @@ export class TableChanges {
   hold = null
   /** The highest place of a change whose record is absorbed. */
   placedTo = 0
+  /** The highest place that a waiting change has had since none waited. */
   #lastPlace = 0
   #isSorted = true
 
@@ -139,7 +147,15 @@ export class TableChanges {
     /** @type {SavedTable['rows']} */
     const rows = []
     for (const [key, { server }] of this.entries) if (server !== undefined) rows.push([key, server])
-    return { binding, epoch, turn, cursor, hold, placedTo, changes: [...this.order], rows, recent: [...this.recent] }
+    const changes = [...this.failed, ...this.waiting]
+    return { binding, epoch, turn, cursor, hold, placedTo, changes, rows, recent: [...this.recent] }
+  }
+
+  /** The changes that are not failed, by their places. */
+  get waiting() {
+    if (!this.#isSorted) this.#waiting = new Set([...this.#waiting].sort(byPlace))
+    this.#isSorted = true
+    return this.#waiting
   }
 
   /**
@@ -183,22 +199,13 @@ export class TableChanges {
   /** @param {Change} change */
   #insert(change) {
     this.byId.set(change.id, change)
-    this.order.add(change)
-    this.#isSorted &&= change.place > this.#lastPlace
-    this.#lastPlace = Math.max(this.#lastPlace, change.place)
     if (change.key !== null) {
       const { changes, server } = this.#hold(change.key)
       if (changes.length === 0 && change.base === undefined) change.base = server
-      if (changes.push(change) > 1 && !this.#isSorted) changes.sort(byPlace)
+      changes.splice(changes.findLastIndex(({ place }) => place <= change.place) + 1, 0, change)
       this.settled.delete(change.key)
     }
     this.#list(change)
-  }
-
-  /** Restores the order after changes were added ahead of others. */
-  sort() {
-    if (!this.#isSorted) this.order = new Set([...this.order].sort(byPlace))
-    this.#isSorted = true
   }
 
   /** @param {string} key */
@@ -211,12 +218,13 @@ export class TableChanges {
   /**
    * Gives the place and the base of a failed change to a later one.
    * @param {Change} slot
-   * @param {Written} later
+   * @param {Change} later
    */
-  #replace(slot, { id, value, timestamp, offset, headers, round, tries }) {
+  #replace(slot, { id, place, value, timestamp, offset, headers, round, tries }) {
     this.byId.delete(slot.id)
     this.remember(slot.round ?? slot.id)
-    const standing = { isCorrection: true, error: undefined, lastRefusal: undefined }
+    this.#move(slot, firstPlaceOf(slot))
+    const standing = { isCorrection: true, otherPlace: place, error: undefined, lastRefusal: undefined }
     this.byId.set(id, Object.assign(slot, { id, value, timestamp, offset, headers, round, tries }, standing))
     this.#list(slot)
   }
@@ -228,15 +236,27 @@ export class TableChanges {
   #list(change, isOpen = true) {
     if (this.failed.delete(change) || change.error) this.failuresVersion++
     this.failing.delete(change)
-    if (isOpen && change.error) this.failed.add(change)
-    else if (isOpen && change.tries > 0) this.failing.add(change)
+    this.corrections.delete(change)
     if (change.key !== null) this.touched.add(change.key)
+    if (isOpen && !change.error) return this.#listAsWaiting(change)
+    this.#waiting.delete(change)
+    if (this.#waiting.size === 0) this.#lastPlace = 0
+    if (isOpen) this.failed.add(change)
+  }
+
+  /** @param {Change} change */
+  #listAsWaiting(change) {
+    if (change.tries > 0) this.failing.add(change)
+    if (change.isCorrection) this.corrections.add(change)
+    const { size } = this.#waiting
+    if (this.#waiting.add(change).size === size) return
+    this.#isSorted &&= change.place >= this.#lastPlace
+    this.#lastPlace = Math.max(this.#lastPlace, change.place)
   }
 
   /** @param {Change} change */
   remove(change) {
     this.byId.delete(change.id)
-    this.order.delete(change)
     this.remember(change.round ?? change.id)
     this.#list(change, false)
 
@@ -278,14 +298,31 @@ export class TableChanges {
   /**
    * @param {Change} change
    * @param {PlainError} error
+   * @param {boolean} hasOvertaken true for a correction that has gone ahead of earlier writes, which it may need
    */
-  fail(change, error) {
+  fail(change, error, hasOvertaken) {
     const next = this.entryOf(change)?.changes[1]
     if (next) {
       this.remove(next)
       return this.#replace(change, next)
     }
-    Object.assign(change, { error, lastRefusal: undefined })
+    const { place, otherPlace } = change
+    if (hasOvertaken && otherPlace !== undefined) {
+      change.otherPlace = place
+      return this.#move(change, otherPlace)
+    }
+    Object.assign(change, { error, place: firstPlaceOf(change), otherPlace: undefined, lastRefusal: undefined })
+    this.#list(change)
+  }
+
+  /**
+   * @param {Change} change
+   * @param {number} place
+   */
+  #move(change, place) {
+    if (place === change.place) return
+    this.#waiting.delete(change)
+    change.place = place
     this.#list(change)
   }
 
@@ -293,15 +330,15 @@ export class TableChanges {
    * Also ends the earlier changes of the key, which this one has overtaken. Returns the place behind which failed
    * changes get another chance, or Infinity.
    * @param {Change} change
-   * @param {boolean} isAnswered true if the entry has the server's answer
+   * @param {Packed | undefined} answer the server's, if `send` has stored one. The entry has that, or a later row
    */
-  accept(change, isAnswered) {
+  accept(change, answer) {
     const entry = this.entryOf(change)
     const ended = entry ? entry.changes.slice(0, entry.changes.indexOf(change) + 1) : [change]
     for (const one of ended) this.remove(one)
-    if (entry && !isAnswered) entry.server = change.value
-    if (entry?.changes[0]) entry.changes[0].base = entry.server
-    return ended.length > 1 || change.isCorrection ? ended[0].place : Infinity
+    if (entry && answer === undefined) entry.server = change.value
+    if (entry?.changes[0]) entry.changes[0].base = answer === undefined ? change.value : answer
+    return ended.length > 1 || change.isCorrection ? firstPlaceOf(ended[0]) : Infinity
   }
 
   /** @param {Change} change a failed one, which keeps its base */
@@ -310,10 +347,12 @@ export class TableChanges {
     this.#list(change)
   }
 
-  /** @param {Change} change a failed one */
-  retry(change) {
-    const entry = this.entryOf(change)
-    Object.assign(change, { base: entry && serverRowOf(entry), error: undefined, tries: 0 })
+  /**
+   * @param {Change} change a failed one
+   * @param {Packed} base
+   */
+  retry(change, base) {
+    Object.assign(change, { base, error: undefined, tries: 0 })
     this.#list(change)
   }
 }

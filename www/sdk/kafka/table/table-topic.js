@@ -31,7 +31,7 @@ export class TableTopic {
   }
 
   /**
-   * True if the topic surely takes a record.
+   * True if the topic takes a record, by its configs at the first write.
    * @param {string} key
    * @param {string | Uint8Array | null} value
    */

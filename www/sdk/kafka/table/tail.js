@@ -5,11 +5,25 @@ import { UPSTREAM_HEADER } from '../../base/index.js'
 /** @import { Packed } from './encoding.js' */
 /** @import { TableChanges } from './table-changes.js' */
 
-/** The header with the id of a change that a table has also written to the journal. */
+/** The header with a change's id in the journal, or `COPY`, and a checksum. */
 export const CHANGE_HEADER = '__change'
+/** Marks a server's row that the sender has copied from the journal. */
+export const COPY = 'copy'
 export const NOT_UPSTREAM = { [UPSTREAM_HEADER]: 'false' }
-/** The headers of a server's row that the sender has copied from the journal. */
-export const COPY = { ...NOT_UPSTREAM, [CHANGE_HEADER]: 'copy' }
+
+/**
+ * The value of `CHANGE_HEADER`. A consumer may write a record back with another value, but with its headers.
+ * @param {string} id
+ * @param {{ topic: string, key: string | null, value: Packed }} record
+ */
+export function markOf(id, { topic, key, value }) {
+  // FNV-1a
+  let hash = 0x811c9dc5
+  for (const text of [topic, key ?? '', value ?? ''])
+    for (let at = 0; at <= text.length; at++)
+      hash = Math.imul(hash ^ (at < text.length ? text.charCodeAt(at) : -1), 0x1000193)
+  return `${id} ${(hash >>> 0).toString(36)}`
+}
 
 /**
  * @typedef {object} TailRecord
@@ -18,17 +32,18 @@ export const COPY = { ...NOT_UPSTREAM, [CHANGE_HEADER]: 'copy' }
  * @property {string | null} key
  * @property {Packed} value
  * @property {Packed | undefined} before the key's value before it; undefined if compaction may have removed that
+ * @property {Packed | undefined} base the server's row when it arrived, which a pull may replace before it is taken
  * @property {number} partition
  * @property {number} offset
  * @property {number} timestamp
  * @property {KafkaMessage['headers'] | undefined} headers those of a change, unless the journal has it
  */
 
-/** @param {KafkaMessage} message */
-export function kindOf({ headers }) {
-  if (headers[UPSTREAM_HEADER]?.toString() !== 'false') return 'change'
-  return String(headers[CHANGE_HEADER]) === COPY[CHANGE_HEADER] ? 'copy' : 'row'
-}
+/**
+ * False for a server's row.
+ * @param {KafkaMessage} message
+ */
+export const isChange = ({ headers }) => headers[UPSTREAM_HEADER]?.toString() !== 'false'
 
 /** The tail of one binding, as one reader has seen it. */
 export class Tail {
@@ -88,12 +103,18 @@ export class Tail {
    */
   add(partition, message, { key, value, before }) {
     const offset = Number(message.offset)
-    const kind = kindOf(message)
-    const id = message.headers[CHANGE_HEADER]?.toString()
+    const { topic } = this.table.binding
+    const mark = message.headers[CHANGE_HEADER]?.toString()
+    const marked = mark?.slice(0, mark.indexOf(' '))
+    const id = marked && mark === markOf(marked, { topic, key, value }) ? marked : undefined
+    const kind = isChange(message) ? 'change' : id === COPY ? 'copy' : 'row'
     const isUntaken = kind === 'change' && !(id && this.table.knows(id))
     const headers = isUntaken ? message.headers : undefined
+    const entry = isUntaken && key !== null ? this.table.entries.get(key) : undefined
+    const base = entry?.server === undefined ? before : entry.server
+    const timestamp = Number(message.timestamp)
     /** @type {TailRecord} */
-    const record = { kind, id, key, value, before, partition, offset, timestamp: Number(message.timestamp), headers }
+    const record = { kind, id, key, value, before, base, partition, offset, timestamp, headers }
 
     while (this.partitions.length <= partition) this.partitions.push([])
     this.partitions[partition].push(record)

@@ -7,13 +7,9 @@ import { encoded, packed, sendable } from './encoding.js'
 import { DELIVERY_MS } from './journal.js'
 import { lockTable } from './lock.js'
 import { ReadBack, store, waitAtMost } from './store.js'
-import { CHANGE_HEADER, NOT_UPSTREAM } from './tail.js'
 
 /** @import { Packed } from './encoding.js' */
 /** @import { Replica, Write } from './replica.js' */
-
-/** How far a timestamp may run ahead of the clock to keep the order, in ms. */
-const AHEAD_MS = 10_000
 
 /** @typedef {(seen: Packed) => Packed} Update */
 
@@ -22,18 +18,18 @@ const AHEAD_MS = 10_000
  * @typedef {{ isOpen: boolean, count: number, locked: Promise<() => void> }} Session
  */
 
-let lastWrite = { topic: '', time: 0 }
+let lastWrite = { topic: '', now: 0, time: 0 }
 
 /**
- * The time of a write. It rises whenever the table changes, so an outbox that starts later finds the order of the
- * calls. Undefined if a fake clock hides the date.
+ * The time of a write. It rises whenever a write goes to another table than the last one, so an outbox that starts
+ * later finds the order of the calls. Undefined if a fake clock hides the date.
  * @param {string} topic
  */
 function timeOfWrite(topic) {
   const now = realDateClass(globalThis)?.now()
   if (now === undefined) return undefined
-  const next = lastWrite.time + Number(topic !== lastWrite.topic)
-  lastWrite = { topic, time: next > now && next < now + AHEAD_MS ? next : now }
+  const earliest = now < lastWrite.now ? now : lastWrite.time + Number(topic !== lastWrite.topic)
+  lastWrite = { topic, now, time: Math.max(now, earliest) }
   return lastWrite.time
 }
 
@@ -81,7 +77,7 @@ export class Writer {
 
   /** Bound tables keep the order of their writes among each other. */
   get mayBeBound() {
-    return this.#replica.journal?.state.tables.has(this.#replica.topic) ?? false
+    return this.#replica.mayBeBound
   }
 
   get #producer() {
@@ -105,7 +101,8 @@ export class Writer {
     this.unstoredCount++
     replica.begin(write)
     try {
-      if (update && replica.rows) this.#compute(write, update)
+      if (update) this.#preview(write, update)
+      else if (isChange && replica.table) write.rest = { base: this.#baseOf(write) }
       const { ended } = update || this.#mustWait ? await this.#hold(write, update, time) : this.#pass(write, time)
       await ended
       isShown = true
@@ -231,6 +228,19 @@ export class Writer {
   }
 
   /**
+   * Shows an update before it has the lock.
+   * @param {Write} write
+   * @param {Update} update
+   */
+  #preview(write, update) {
+    try {
+      if (this.#replica.rows) this.#compute(write, update)
+    } catch {
+      // This table may lack the latest row. Only the run under the lock counts.
+    }
+  }
+
+  /**
    * Runs an update on the row under it, unless it has run on that one.
    * @param {Write} write
    * @param {Update} update
@@ -261,10 +271,10 @@ export class Writer {
 
     // The journal must not get a change that the topic refuses. If the topic takes it after all, the sender finds it.
     const isJournaled = isChange && table && replica.configs.fits(key, sendable(value))
-    const change = { key, value, timestamp: time ?? Date.now(), base: isJournaled ? this.#baseOf(write) : null }
+    const base = isJournaled ? (write.rest ?? { base: this.#baseOf(write) }).base : null
+    const change = { key, value, timestamp: time ?? Date.now(), base }
     const event = isJournaled ? journal?.write(table.binding, change) : undefined
-    const headers = isChange ? event && { [CHANGE_HEADER]: event.id } : NOT_UPSTREAM
-    const storing = store(replica, producer, { key, value, headers, timestamp: time })
+    const storing = store(replica, producer, { key, value, isChange, id: event?.id, timestamp: time })
     const ended = this.#store(storing, event)
     this.#lastEnd = ended.catch(() => {})
     return { storing, ended }

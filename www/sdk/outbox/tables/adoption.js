@@ -1,12 +1,13 @@
 // Takes over a topic that an outbox has sent as a queue of records, as 0.9.0 did with tables.
 import { COMPACTION_LIMIT, ConfigResourceTypes, outboxGroupOf } from '../../base/index.js'
-import { kindOf, letterTopicOf, packed, rowKeyOf, topicConfigs } from '../../kafka/index.js'
+import { letterTopicOf, packed, rowKeyOf, topicConfigs } from '../../kafka/index.js'
 import { commitsOfLimit } from '../compaction-limit.js'
 import { Decisions } from '../decisions.js'
 import { plainError } from '../errors.js'
 import { Letters, nameOf, unwrap } from '../letters.js'
 import { LogReader } from '../log-reader.js'
 import { NOTHING_COMMITTED, commitsOf, isTableCommit, letterTopicsOf, progressOf } from '../progress.js'
+import { isPassedOver } from '../records.js'
 import { takenOf } from './records.js'
 
 /** @import { KafkaMessage } from '../../index.js' */
@@ -132,7 +133,7 @@ async function actionsFor({ kafka, clusterId, signal }, { topic, topicId, positi
     const row = keys.get(key) ?? { open: [] }
     keys.set(key, row)
 
-    const isChange = kindOf(record) === 'change'
+    const isChange = !isPassedOver(record)
     const letter = isChange && unfound.size > 0 ? unfound.get(signatureOf(record)) : undefined
     if (letter) unfound.delete(signatureOf(record))
     // The sender takes these from the tail.

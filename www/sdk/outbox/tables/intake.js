@@ -32,11 +32,11 @@ const STEP_LENGTH = 4 << 20
  * @param {Host} host
  * @param {Tables} tables
  * @param {AbortSignal} signal
- * @returns {Promise<(topic: string, key: string | null) => boolean>} tells whether a server's row was among it
+ * @returns {Promise<(topic: string, key: string) => Packed | undefined>} gives a key's first server's row in it
  */
 export async function absorb(host, tables, signal) {
-  /** @type {Set<string>} */
-  const withRows = new Set()
+  /** @type {Map<string, Packed>} */
+  const firstRows = new Map()
   for (;;) {
     await confirm(host, tables, signal)
     const { turns } = tables
@@ -47,8 +47,9 @@ export async function absorb(host, tables, signal) {
     const { actions, count } = actionsFor(host, tables, records)
     if (actions.length > 0 && !(await tables.step(actions, turns))) continue
     for (const { topic, record } of records.slice(0, count))
-      if (record.kind === 'row') withRows.add(`${topic} ${record.key}`)
-    if (count === records.length) return (topic, key) => key !== null && withRows.has(`${topic} ${key}`)
+      if (record.kind === 'row' && !firstRows.has(`${topic} ${record.key}`))
+        firstRows.set(`${topic} ${record.key}`, record.value)
+    if (count === records.length) return (topic, key) => firstRows.get(`${topic} ${key}`)
   }
 }
 
@@ -112,7 +113,7 @@ function actionsFor({ clusterId }, { replicas }, records) {
     if (record.id && part.table.knows(record.id)) actions.push(['place', topic, record.id, offset])
     else {
       const id = record.id ?? `${clusterId}.${nameOf(topic, partition, { offset, timestamp: `${timestamp}` })}`
-      actions.push(['take', topic, { ...takenOf(id, record), base: row?.server ?? null }])
+      actions.push(['take', topic, { ...takenOf(id, record), base: record.base ?? null }])
       if (row) row.isHeld = true
     }
   }

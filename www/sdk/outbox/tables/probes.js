@@ -5,15 +5,29 @@ import { Pause } from './pause.js'
 
 /** @import { Item } from './tables.js' */
 
-/** The least time between two rounds, in ms. A probe that meets the end of an outage changes the order. */
+/** The least time between two rounds without success, in ms. A probe that meets the end of an outage changes the order. */
 const REST_MS = 1000
+/** How many changes in a row one round tries while the server shows that it is up. */
+const ROUND_MAX = 250
 
 /** The probes of one term. */
 export class Probes {
   #parts
   #rest
-  /** What the rounds have found for the stuck change with this id. */
-  #stuck = { id: '', lastPlace: 0, isOvertaken: false, refused: new Set() }
+  /** The stuck change of the last round, and the highest place at its last try. */
+  #stuck = { id: '', lastPlace: 0 }
+
+  /**
+   * The later changes that the server has refused, or that have failed although it is up. They are not tried again.
+   * @type {Set<string>}
+   */
+  #unaccepted = new Set()
+
+  /**
+   * The status of the stuck change, while each round finds a change that the server accepts.
+   * @type {number | undefined}
+   */
+  faultStatus
 
   /** @param {import('./term.js').Parts} parts */
   constructor(parts) {
@@ -22,7 +36,7 @@ export class Probes {
   }
 
   /**
-   * True if a change was written since the last round. It should not wait for the stuck one's long pause.
+   * True if a change was written since the last try. It should not wait for the stuck one's long pause.
    * @param {string} id
    */
   haveNews(id) {
@@ -33,71 +47,78 @@ export class Probes {
     return Math.max(...this.#parts.tables.all.map(({ placedTo }) => placedTo))
   }
 
-  /**
-   * True once after the server has accepted a probe. The stuck change is tried again before that counts against it.
-   * @param {string} id
-   */
-  hasOvertaken(id) {
-    const { isOvertaken } = this.#stuck
-    this.#stuck.isOvertaken = false
-    return isOvertaken && id === this.#stuck.id
-  }
-
-  /** Notes that the stuck change is tried, so that the same news wake it only once. */
+  /** Notes that the first change is tried, so that the same news wake it only once. */
   noteTry() {
     if (!this.#rest.isOn) this.#stuck.lastPlace = this.#lastPlace
+  }
+
+  /** For when the first change is accepted. */
+  forget() {
+    this.faultStatus = undefined
+    this.#unaccepted.clear()
   }
 
   /**
    * Resolves with true if the server has accepted a later change. One that it refuses stays in its place, because it
    * may only lack the stuck one.
    * @param {string} id the stuck change
+   * @param {number} status its
    * @param {(item: Item) => Promise<{ error: Error } | undefined>} request
    */
-  async run(id, request) {
+  async run(id, status, request) {
     const { host, tables, signal, maySend } = this.#parts
-    if (this.#stuck.id !== id) this.#stuck = { id, lastPlace: 0, isOvertaken: false, refused: new Set() }
-    if (this.#rest.isOn) return false
-    const stuck = this.#stuck
-    stuck.lastPlace = this.#lastPlace
+    const isUp = this.faultStatus === status
+    if (this.#rest.isOn && !isUp) return false
+    this.#stuck = { id, lastPlace: this.#lastPlace }
     /** @type {Set<string>} */
-    const failed = new Set()
+    const tried = new Set()
+    const skips = (/** @type {string} */ other) => other === id || tried.has(other) || this.#unaccepted.has(other)
 
-    // The next changes in order, until one fails too. Then the newest of those that were tried least.
-    for (let failures = 0; failures < 2;) {
+    // It goes on in order as long as the server seems to be up. Its last probe is the newest change.
+    for (let isLast = false; tried.size <= ROUND_MAX; isLast ||= tried.size === ROUND_MAX) {
       await absorb(host, tables, signal)
-      const skips = (/** @type {Item} */ { change }) => stuck.refused.has(change.id) || failed.has(change.id)
-      const probe = this.#choose(id, skips, failures > 0)
+      const correction = this.#correctionOf(id, skips)
+      const probe = correction ?? this.#choose(skips, isLast)
       if (!probe || !maySend()) break
-      const { id: probeId, key } = probe.change
-      const isCorrection = probe.table === tables.find(id)?.table && key !== null && key === tables.find(id)?.change.key
+      const other = probe.change.id
       const failure = await request(probe)
-      if (!failure) return (stuck.isOvertaken = true)
-      if (isRejection(failure.error)) stuck.refused.add(probeId)
-      else if (failed.add(probeId) && !isCorrection) failures++
+      if (!failure) {
+        this.faultStatus = status
+        return true
+      }
+      tried.add(other)
+      if (isLast) break
+      if (isUp || isRejection(failure.error)) this.#unaccepted.add(other)
+      else isLast = !correction
     }
+    if (isUp) this.forget()
     this.#rest.begin(REST_MS)
     return false
   }
 
   /**
+   * The last change of the stuck one's row.
    * @param {string} id
-   * @param {(item: Item) => boolean} skips
-   * @param {boolean} isNewest
+   * @param {(id: string) => boolean} skips
    * @returns {Item | undefined}
    */
-  #choose(id, skips, isNewest) {
-    const { tables } = this.#parts
-    const stuck = tables.find(id)
-    if (!stuck) return undefined
-    const correction = stuck.table.entryOf(stuck.change)?.changes.at(-1) ?? stuck.change
-    if (correction !== stuck.change && !skips({ ...stuck, change: correction })) return { ...stuck, change: correction }
+  #correctionOf(id, skips) {
+    const stuck = this.#parts.tables.find(id)
+    const change = stuck?.table.entryOf(stuck.change)?.changes.at(-1)
+    return stuck && change && !skips(change.id) ? { ...stuck, change } : undefined
+  }
 
+  /**
+   * The next change of another row, or the newest of those that were tried least.
+   * @param {(id: string) => boolean} skips
+   * @param {boolean} isNewest
+   */
+  #choose(skips, isNewest) {
     /** @type {Item | undefined} */
     let newest
-    for (const item of tables.waiting()) {
+    for (const item of this.#parts.tables.waiting()) {
       const { table, change } = item
-      if (change.id === id || skips(item) || (table.entryOf(change)?.changes[0] ?? change) !== change) continue
+      if (skips(change.id) || (table.entryOf(change)?.changes[0] ?? change) !== change) continue
       if (!isNewest) return item
       if (change.tries <= (newest?.change.tries ?? Infinity)) newest = item
     }

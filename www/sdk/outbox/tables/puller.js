@@ -10,6 +10,8 @@ import { Pause } from './pause.js'
 
 /** @import { Failure } from '../../delivery/answer.js' */
 /** @import { Action } from '../../kafka/table/changes.js' */
+/** @import { Packed } from '../../kafka/table/encoding.js' */
+/** @import { Replica } from '../../kafka/table/replica.js' */
 /** @import { Page } from './page.js' */
 
 /**
@@ -19,13 +21,17 @@ import { Pause } from './pause.js'
  */
 
 /** @type {import('../../delivery/answer.js').Policy} */
-const POLICY = { name: 'pull', isFinal: () => false }
+const POLICY = { name: 'pull', isFinal: () => false, explains: true }
+
+/** The pause before a pull that many changes in a row may ask for, in ms. */
+const SOON_MS = 500
 
 /** The pulls of one term. */
 export class Puller {
   #parts
   #pull
   #pause
+  #soon
   #failures = 0
   #isWanted = true
   /** The time of the last pull, by `performance.now()`. */
@@ -34,8 +40,8 @@ export class Puller {
   #warnedOf = new Set()
 
   /**
-   * The keys of the pages since one without a cursor, by topic, and the cursor of the last of them as JSON.
-   * @type {{ keys: Map<string, Set<string>>, cursor: string | undefined } | undefined}
+   * For the pages since one without a cursor: the rows from before that none of them has, by topic, and the last cursor.
+   * @type {{ unlisted: Map<string, Map<string, Packed | undefined>>, cursor: string | undefined } | undefined}
    */
   #listing
 
@@ -50,15 +56,23 @@ export class Puller {
     this.#parts = parts
     this.#pull = pull
     this.#pause = new Pause(parts.changed, parts.signal)
+    this.#soon = new Pause(parts.changed, parts.signal)
   }
 
   get isDue() {
-    return this.#isWanted && !this.#pause.isOn
+    return this.#isWanted && !this.#pause.isOn && !this.#soon.isOn
   }
 
   pullNow() {
     this.#isWanted = true
     this.#pause.end()
+    this.#soon.end()
+  }
+
+  /** Many calls in a row share one pull. */
+  pullSoon() {
+    if (!this.#isWanted && !this.#pause.isOn) this.#soon.begin(SOON_MS)
+    this.#isWanted = true
   }
 
   /** Each visible tab asks, so only some of their requests count. */
@@ -86,14 +100,14 @@ export class Puller {
   /** The actions that make the next pull repeat the rows under unsent changes. */
   rewind() {
     const { rewind } = this.#cursors
-    this.#isWanted = true
+    this.pullSoon()
     return rewind ? this.#setting({ next: rewind.next, rewind }) : []
   }
 
   /** Pulls up to the last page. Resolves with false if that fails. */
   async pullAll() {
     for (;;) {
-      if (this.#parts.hold.current || this.#parts.host.signal.aborted) return false
+      if (this.#pause.isOn || this.#parts.hold.current || this.#parts.host.signal.aborted) return false
       const page = await this.run()
       if (!page?.more) return Boolean(page)
     }
@@ -170,24 +184,20 @@ export class Puller {
    */
   #actionsFor(page, cursors) {
     const { tables } = this.#parts
-    const listed = this.#listed(page, cursors.next)
+    const unlisted = this.#unlisted(page, cursors.next)
     /** @type {Action[]} */
     const actions = []
     let isUnderChange = false
-    for (const { topic, table, rows } of tables.replicas) {
-      const pulled = page.rows.get(topic)
-      if (!table || !rows || !pulled) continue
-      const keys = listed?.get(topic)
-      for (const key of keys ? [...rows.values.keys(), ...table.entries.keys()] : [])
-        if (!keys?.has(key)) pulled.set(key, null)
+    for (const replica of tables.replicas) {
+      const { topic, table } = replica
+      const pulled = page.rows.get(topic) ?? new Map()
+      // A row that was sent between two pages may be on neither.
+      for (const [key, value] of unlisted?.get(topic) ?? []) if (value === knownRow(replica, key)) pulled.set(key, null)
 
       for (const [key, value] of pulled) {
-        const entry = table.entries.get(key)
-        // A change in the tail hides the topic's row.
-        const known = entry ? serverRowOf(entry) : rows.tail?.lastChanges.has(key) ? undefined : rows.storedAt(key)
-        if (value === known) continue
+        if (value === knownRow(replica, key)) continue
         actions.push(['row', topic, key, value])
-        isUnderChange ||= Boolean(entry?.changes.length)
+        isUnderChange ||= Boolean(table?.entries.get(key)?.changes.length)
       }
     }
 
@@ -199,20 +209,39 @@ export class Puller {
   }
 
   /**
-   * All keys of the server, if this page ends a series that has begun and ended without a cursor.
+   * The rows that the server lacks, if this page ends a series that has begun and ended without a cursor.
    * @param {Page} page
    * @param {unknown} from
    */
-  #listed({ rows, cursor, more }, from) {
+  #unlisted({ rows, cursor, more }, from) {
     const last = this.#listing
-    const keys = from === undefined ? new Map() : last?.cursor === JSON.stringify(from) ? last.keys : undefined
-    this.#listing = keys && more ? { keys, cursor: JSON.stringify(cursor) } : undefined
-    if (!keys || (!more && cursor !== undefined)) return undefined
-    for (const [topic, values] of rows) {
-      const all = keys.get(topic) ?? new Set()
-      for (const key of values.keys()) all.add(key)
-      keys.set(topic, all)
-    }
-    return more ? undefined : keys
+    this.#listing = undefined
+    if (!more && cursor !== undefined) return undefined
+    if (from !== undefined && last?.cursor !== JSON.stringify(from)) return undefined
+
+    const { replicas } = this.#parts.tables
+    const unlisted =
+      from !== undefined && last ? last.unlisted : new Map(replicas.map((one) => [one.topic, knownRows(one)]))
+    for (const [topic, values] of rows) for (const key of values.keys()) unlisted.get(topic)?.delete(key)
+    if (!more) return unlisted
+    this.#listing = { unlisted, cursor: JSON.stringify(cursor) }
+    return undefined
   }
+}
+
+/**
+ * The server's row, or undefined if a change in the tail hides it.
+ * @param {Replica} replica
+ * @param {string} key
+ */
+function knownRow({ table, rows }, key) {
+  const entry = table?.entries.get(key)
+  if (entry) return serverRowOf(entry)
+  return rows?.tail?.lastChanges.has(key) ? undefined : rows?.storedAt(key)
+}
+
+/** @param {Replica} replica */
+function knownRows(replica) {
+  const keys = [...(replica.rows?.values.keys() ?? []), ...(replica.table?.entries.keys() ?? [])]
+  return new Map(keys.map((key) => [key, knownRow(replica, key)]))
 }

@@ -17,10 +17,13 @@ import { upstreamRecordOf } from './records.js'
 /** After this many tries a change is stuck, and may be at fault itself. */
 const STUCK_TRIES = 5
 const NOT_FOUND = 404
+const CONFLICT = 409
 const GONE = 410
 const PRECONDITION_FAILED = 412
+/** From here on a status is typical of an outage. */
+const BAD_GATEWAY = 502
 /** After these refusals the server may have another row, which the user should see. */
-const CONFLICTS = [409, GONE, PRECONDITION_FAILED]
+const CONFLICTS = [CONFLICT, GONE, PRECONDITION_FAILED]
 /** These statuses are about the session, never about a change. */
 const OF_SESSION = [401, 429]
 
@@ -34,6 +37,8 @@ export class Sender {
   #size
   /** The change that the pause is for, and how often it has paused. */
   #paused = { id: '', count: 0 }
+  /** The stuck change after which the server has accepted a probe. That counts against it only if it fails once more. */
+  #overtakenId = ''
   /** How often the pause was ended early. */
   #wakes = 0
   /** @type {{ ids: string[], ending: AbortController } | undefined} */
@@ -89,14 +94,19 @@ export class Sender {
     const batch = this.#nextBatch()
     const { id } = batch[0].change
     const wakes = this.#wakes
+    const isOvertaken = id === this.#overtakenId
+    this.#overtakenId = ''
     this.#probes.noteTry()
     const failure = await this.#request(batch)
-    if (!failure) return void (this.#size = Math.min(this.#sizeMax, 2 * this.#size))
+    if (!failure) {
+      this.#size = Math.min(this.#sizeMax, 2 * this.#size)
+      return this.#probes.forget()
+    }
 
     const isRefused = isRejection(failure.error)
     if (batch.length > 1 && !failure.isOffline && !failure.waitMs)
       this.#size = isRefused ? Math.ceil(batch.length / 2) : 1
-    const goesOn = batch.length > 1 ? isRefused : !failure.isOffline && (await this.#resolve(id, failure))
+    const goesOn = batch.length > 1 ? isRefused : !failure.isOffline && (await this.#resolve(id, failure, isOvertaken))
     // A wake during the request may stand for a login, or for the network.
     if (goesOn || wakes !== this.#wakes) return
     this.#paused = { id, count: this.#paused.id === id ? this.#paused.count + 1 : 1 }
@@ -109,7 +119,7 @@ export class Sender {
     const batch = []
     for (const item of this.#parts.tables.waiting()) {
       const first = item.table.entryOf(item.change)?.changes[0] ?? item.change
-      if (first !== item.change || batch.push(item) === this.#size) break
+      if (first !== item.change || batch.push(item) === this.#size || first.id === this.#overtakenId) break
     }
     return batch
   }
@@ -137,9 +147,12 @@ export class Sender {
     ).finally(() => (this.#running = undefined))
 
     if (verdict === 'accepted') {
-      const isAnswered = tables.writeCount === writeCount ? () => false : await absorb(host, tables, signal)
+      const answerTo = tables.writeCount === writeCount ? undefined : await absorb(host, tables, signal)
       /** @type {Action[]} */
-      const accepts = sent.map(({ topic, id, key }) => ['accept', topic, id, isAnswered(topic, key)])
+      const accepts = sent.map(({ topic, id, key }) => {
+        const answer = key === null ? undefined : answerTo?.(topic, key)
+        return answer === undefined ? ['accept', topic, id] : ['accept', topic, id, answer]
+      })
       return this.#delivered(accepts, isOverRow ? this.#puller?.rewind() : undefined)
     }
 
@@ -196,38 +209,52 @@ export class Sender {
    * Decides about a change that has failed alone. Resolves with false if it is to be sent again after a pause.
    * @param {string} id
    * @param {Failure} failure
+   * @param {boolean} isOvertaken true if the server has accepted a later change just before
    */
-  async #resolve(id, { error, status = 0 }) {
+  async #resolve(id, { error, status = 0 }, isOvertaken) {
     const { host, tables, hold } = this.#parts
     const item = tables.find(id)
     if (!item) return true
     const { topic } = item.table.binding
-    const { value, tries, lastRefusal } = item.change
+    const { value, tries, lastRefusal, isCorrection } = item.change
     const base = item.table.baseOf(item.change)
     const isRefused = isRejection(error)
-    const isStuck = tries >= STUCK_TRIES && !isRefused && !hold.current && !OF_SESSION.includes(status)
-    const isOvertaken = isStuck && this.#probes.hasOvertaken(id)
-    if (isStuck && !isOvertaken && (await this.#probes.run(id, (other) => this.#request([other])))) return true
+    const mayBeAtFault = !isRefused && !hold.current && !OF_SESSION.includes(status)
+    const isStuck = mayBeAtFault && (tries >= STUCK_TRIES || this.#probes.faultStatus === status)
+    if (isStuck && !isOvertaken && (await this.#probes.run(id, status, (other) => this.#request([other])))) {
+      this.#overtakenId = id
+      return true
+    }
 
     // While a deployment answers 404 to everything, that says nothing about the row.
     const isMissing = status === NOT_FOUND && value === null
+    const isKnownGone = value === null && (status === GONE || (isMissing && isStuck && isOvertaken && !this.#puller))
     const isInConflict = isRefused && CONFLICTS.includes(status) && rowOf(item) === base
-    const isKnownGone = value === null && (status === GONE || (isMissing && isOvertaken))
-    const hasPulled = !isKnownGone && (isInConflict || isMissing || isStuck) && (await this.#puller?.pullAll())
+    // A new row's 409 is often about another row, as are those of hundreds behind it.
+    const canWait = isInConflict && status === CONFLICT && base === null
+    if (canWait) this.#puller?.pullSoon()
+    const needsRow = !isKnownGone && !canWait && (isInConflict || isMissing || isStuck)
+    const hasPulled = needsRow && (await this.#puller?.pullAll())
     const now = tables.find(id)
     if (!now) return true
-    const isGone = rowOf(now) === null && (hasPulled || (base !== null && (isRefused || status === NOT_FOUND)))
 
+    // Without a pull, it must have been there before, or the server must have refused to create it.
+    const isSure = hasPulled || ((base !== null || isCorrection) && (isRefused || status === NOT_FOUND))
+    const isGone = isSure && rowOf(now) === null
     if (isKnownGone || (value === null && isGone && (isMissing || isStuck || status === PRECONDITION_FAILED))) {
-      await this.#delivered([['accept', topic, id, false]])
+      await this.#delivered([['accept', topic, id]])
       return true
     }
-    const isHopeless =
-      isOvertaken || (isStuck && isGone && base !== null) || (lastRefusal && (lastRefusal.status ?? 0) === status)
-    if (!isRefused && !isHopeless && tries <= (host.options.retry.retries ?? Infinity)) return false
 
-    host.log.warn(`A change has failed: ${error.message}`, { topic, id, tries, error })
-    await this.#store([['fail', topic, id, plainError(error)]], () => host.count('deadLetters', 1))
+    const failsAsBefore = mayBeAtFault && lastRefusal?.status === status && status < BAD_GATEWAY
+    const isHopeless = failsAsBefore || (isStuck && (isOvertaken || (isGone && base !== null)))
+    if (!isRefused && !isHopeless && tries <= (host.options.retry.retries ?? Infinity)) return false
+    await this.#store([['fail', topic, id, plainError(error)]])
+    // A later change may have replaced it at once, and a correction may get another try.
+    if (tables.find(id)?.change.error) {
+      host.log.warn(`A change has failed: ${error.message}`, { topic, id, tries, error })
+      host.count('deadLetters', 1)
+    }
     return true
   }
 }

@@ -1,5 +1,5 @@
 // The outbox of tables. Every tab reads the same state from the journal, and one of them sends (term.js).
-import { eventText } from '../../kafka/index.js'
+import { eventText, firstPlaceOf } from '../../kafka/index.js'
 import { asking, closingForMany, sleep } from '../../platform/index.js'
 import { errorOf, refused, topicDeleted } from '../errors.js'
 import { Hold } from '../hold.js'
@@ -38,6 +38,12 @@ export class TableOutbox {
    * @type {Map<string, { epoch: string, id: string | undefined }>}
    */
   #seen = new Map()
+
+  /**
+   * The server's rows that `failed` has last shown, by id. A retry must replace no row that the user has not seen.
+   * @type {Map<string, import('../../kafka/table/encoding.js').Packed>}
+   */
+  #shownRows = new Map()
 
   /** How often changes were deleted with their topic, and how many of those a flush has told. */
   #losses = 0
@@ -164,18 +170,20 @@ export class TableOutbox {
   #isDeliveredTo(place) {
     const tables = this.#tables
     const failed = tables.failed.find(({ change }) => change.place <= place)?.change
-    if (!failed) return (tables.head?.change.place ?? Infinity) > place
-    for (const { change } of tables.waiting()) {
-      if (change.place > failed.place) break
-      if (change.isCorrection) return false
-    }
-    throw refused(failed.id)
+    if (!failed && (tables.head?.change.place ?? Infinity) <= place) return false
+    const corrections = tables.all.flatMap(({ corrections }) => [...corrections])
+    if (corrections.some((change) => firstPlaceOf(change) <= (failed?.place ?? place))) return false
+    if (failed) throw refused(failed.id)
+    return true
   }
 
   /** @type {Engine['failed']} */
   async failed(limit) {
     await this.#tables.journal.catchUp(this.#host.signal)
-    return this.#tables.failed.slice(0, limit).map((item) => ({
+    const items = this.#tables.failed.slice(0, limit)
+    for (const id of this.#shownRows.keys()) if (!this.#tables.find(id)?.change.error) this.#shownRows.delete(id)
+    for (const item of items) this.#shownRows.set(item.change.id, rowOf(item))
+    return items.map((item) => ({
       ...upstreamRecordOf(item, rowOf(item)),
       error: errorOf(item.change.error ?? { message: '' }),
     }))
@@ -188,7 +196,10 @@ export class TableOutbox {
     const item = this.#tables.find(change)
     if (!item?.change.error) return false
     const { topic } = item.table.binding
-    const { id, text } = eventText({ type: 'decide', topic, change, action })
+    const shown = this.#shownRows.get(change)
+    this.#shownRows.delete(change)
+    const base = action === 'cancel' ? null : shown === undefined ? rowOf(item) : shown
+    const { id, text } = eventText({ type: 'decide', topic, change, action, base })
     await journal.append(text)
     return journal.state.tables.get(topic)?.recent.has(id) ?? false
   }

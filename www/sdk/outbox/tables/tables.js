@@ -71,17 +71,10 @@ export class Tables {
    * @returns {Generator<Item, undefined>}
    */
   *waiting() {
-    const lines = this.all.map((table) => ({
-      table,
-      rest: table.order.values(),
-      change: /** @type {Change | undefined} */ (undefined),
-    }))
-    /** @param {(typeof lines)[number]} line */
-    const advance = (line) => {
-      do line.change = line.rest.next().value
-      while (line.change?.error)
-    }
-    lines.forEach(advance)
+    const lines = this.all.map((table) => {
+      const rest = table.waiting.values()
+      return { table, rest, change: rest.next().value }
+    })
     for (;;) {
       const line = lines.reduce(
         (a, b) => ((b.change?.place ?? Infinity) < (a.change?.place ?? Infinity) ? b : a),
@@ -89,7 +82,7 @@ export class Tables {
       )
       if (!line?.change) return
       yield { table: line.table, change: line.change }
-      advance(line)
+      line.change = line.rest.next().value
     }
   }
 

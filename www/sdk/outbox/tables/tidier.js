@@ -87,7 +87,7 @@ export class Tidier {
         const value = table?.entries.get(key)?.server ?? null
         return value === rows?.storedAt(key)
           ? []
-          : store(replica, tables.journal.producer, { key, value, headers: COPY })
+          : store(replica, tables.journal.producer, { key, value, isChange: false, id: COPY })
       })
     })
     const failure = (await Promise.allSettled(copies)).find((result) => result.status === 'rejected')
@@ -107,8 +107,9 @@ export class Tidier {
     if (!topicId || !isShorter || 3 * text.length > EVENT_BYTES_MAX) return
 
     const offset = await journal.append(text)
+    // One that has lost its race is no reason for the next one.
+    this.#measured.size = fold.size
     if (offset !== next) return
-    this.#measured.size = text.length
     await host.admin.deleteTopicRecords({ topic: CHANGES_TOPIC, partitions: [{ partition: 0, offset }] }, topicId)
   }
 }
