@@ -33,7 +33,12 @@ export class Puller {
   #pause
   #soon
   #failures = 0
+  /** True if another series of pages is to begin. */
   #isWanted = true
+  /** True while a series is unfinished. */
+  #hasMore = false
+  /** How often the pause was ended early. */
+  #wakes = 0
   /** The time of the last pull, by `performance.now()`. */
   #pulledAt = -Infinity
   /** @type {Set<string>} */
@@ -60,10 +65,11 @@ export class Puller {
   }
 
   get isDue() {
-    return this.#isWanted && !this.#pause.isOn && !this.#soon.isOn
+    return (this.#hasMore || (this.#isWanted && !this.#soon.isOn)) && !this.#pause.isOn
   }
 
   pullNow() {
+    this.#wakes++
     this.#isWanted = true
     this.#pause.end()
     this.#soon.end()
@@ -104,13 +110,15 @@ export class Puller {
     return rewind ? this.#setting({ next: rewind.next, rewind }) : []
   }
 
-  /** Pulls up to the last page. Resolves with false if that fails. */
+  /** Pulls a whole series that begins after the call. Resolves with false if that fails. */
   async pullAll() {
-    for (;;) {
+    for (let series = this.#hasMore ? 2 : 1; series > 0; ) {
       if (this.#pause.isOn || this.#parts.hold.current || this.#parts.host.signal.aborted) return false
       const page = await this.run()
-      if (!page?.more) return Boolean(page)
+      if (!page) return false
+      if (!page.more) series--
     }
+    return true
   }
 
   /** Pulls one page, and resolves with it if it is stored. */
@@ -119,7 +127,8 @@ export class Puller {
     await absorb(host, tables, signal)
     const { turns } = tables
     const cursors = this.#cursors
-    this.#isWanted = false
+    const wakes = this.#wakes
+    this.#isWanted &&= this.#hasMore
     this.#pulledAt = performance.now()
 
     let page
@@ -138,10 +147,11 @@ export class Puller {
       host.log[this.error?.message === error.message ? 'info' : 'warn'](`Not pulled: ${error.message}`, { error })
       this.error = error
       // A wake during the request may stand for a login.
-      if (!this.#isWanted) this.#pause.begin(backoffMs(host.options.retry, ++this.#failures))
+      if (wakes === this.#wakes) this.#pause.begin(backoffMs(host.options.retry, ++this.#failures))
     }
     if (!page) this.#listing = undefined
-    this.#isWanted ||= !page || page.more
+    if (page) this.#hasMore = page.more
+    else this.#isWanted ||= !this.#hasMore
     showError()
     return page
   }
