@@ -1,10 +1,12 @@
 // Checks the Kafka consumers that have no group, including tables. They commit nothing, so only those that run in this
 // thread can say when they have finished.
+import { CHANGES_TOPIC } from '../base/index.js'
 import { sharedReaders } from '../kafka/index.js'
 import { cure } from './findings.js'
 import { isRestoreConsumer } from './libraries.js'
 import { nonMembersOf } from './non-members.js'
 import { isSelected } from './options.js'
+import { isOutbox } from './outboxes.js'
 import { lagReason, workByPartition } from './partitions.js'
 
 /** @import { Poll } from './waits.js' */
@@ -43,7 +45,9 @@ function checkLocalReaders(poll, local) {
         ]
     if (reasons.length === 0) continue
 
-    findings.addWork(reasons, selectorOf(poll, local, clientId, topic))
+    // The journal's reader serves all tables of its thread, so it is nobody's to leave out.
+    if (topic === CHANGES_TOPIC) findings.pending.push(...reasons)
+    else findings.addWork(reasons, selectorOf(poll, local, clientId, topic))
     findings.hasLocalWork = true
   }
 }
@@ -58,8 +62,10 @@ function checkRemoteReaders(poll, local, localHosts) {
   const { logs, groups, findings, options } = poll
   for (const partition of logs.partitions()) {
     const { topic, log } = partition
+    // Whoever reads the journal of changes is a table, which its own topic shows, or an outbox, which has a group.
+    if (topic === CHANGES_TOPIC) continue
     // Only tabmq's own consumers say that they have no group. Other ones are found by counting.
-    const own = log.groupless.filter((reader) => reader.isOpen && !localHosts.has(reader.host))
+    const own = log.groupless.filter((reader) => reader.isOpen && !localHosts.has(reader.host) && !isOutbox(reader))
     const others = log.readers.filter((reader) => reader.software !== 'tabmq' && !isRestoreConsumer(reader))
     const foreign = [...new Set(others.map(({ clientId }) => clientId))].flatMap((clientId) => {
       const { count, standalone } = nonMembersOf(poll, partition, clientId)
@@ -89,6 +95,7 @@ function checkRemoteReaders(poll, local, localHosts) {
  * @param {string} topic
  */
 function selectorOf({ groups }, local, clientId, topic) {
-  const others = [...groups.all.flatMap(({ members }) => members), ...[...local].filter((one) => one.topic !== topic)]
+  const ofOtherTopics = [...local].filter((one) => one.topic !== topic && one.topic !== CHANGES_TOPIC)
+  const others = [...groups.all.flatMap(({ members }) => members), ...ofOtherTopics]
   return others.some((other) => other.clientId === clientId) ? undefined : { clientId }
 }

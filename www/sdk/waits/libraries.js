@@ -44,11 +44,9 @@ export function earlyAckOf({ client, hasGotMessages, hasAckedOutsideTransaction 
  * What to do about the lag of a consumer that is running.
  * @param {Reader} reader
  */
-export function lagAdvice({ software, clientId }) {
+export function lagAdvice({ software }) {
   if (software !== 'tabmq')
     return "If the handlers have finished, shorten the consumer's commit interval (auto.commit.interval.ms, or commit.interval.ms in Kafka Streams)"
-  if (clientId === 'tabmq-upstream')
-    return "The outbox keeps these records until its server accepts them, and the error in the outbox's state says why"
   return 'If the handlers have finished, commit their records, or shorten autoCommitInterval'
 }
 

@@ -3,6 +3,7 @@ import { cure } from './findings.js'
 import { notYetFetched, topicsOf } from './groups.js'
 import { earlyCommitOf, isLibrdkafka, lagAdvice } from './libraries.js'
 import { isSelected } from './options.js'
+import { isOutbox, waitingChanges, whyUnsent } from './outboxes.js'
 import { lagReason, workByPartition } from './partitions.js'
 import { unfinishedWithoutCommit } from './starts.js'
 
@@ -28,9 +29,9 @@ export function checkGroup(poll, group, remark = '') {
   checkUnknownTopics(poll, group, hasRecords)
 
   const topics = history.topicsOf(poll, group)
-  const check = group.isShare ? whyShareUnfinished : whyUnfinished
+  const check = group.isShare ? whyShareUnfinished : group.members.some(isOutbox) ? whyUnsent : whyUnfinished
   const reasons = workByPartition(poll, `group '${group.name}'`, topics, (one) => check(poll, group, one))
-  findings.addWork(reasons, { group: group.name }, remark)
+  findings.addWork(waitingChanges(poll, group, topics) ?? reasons, { group: group.name }, remark)
 }
 
 /** @type {GroupCheck} */

@@ -4,6 +4,7 @@ import { notYetFetched, topicsOf } from './groups.js'
 import { checkUnknownTopics } from './members.js'
 import { isKnownConsumer, nonMembersOf } from './non-members.js'
 import { isSelected } from './options.js'
+import { isOutbox } from './outboxes.js'
 import { reasonsByPartition } from './partitions.js'
 import { queueName, subjectOf } from './queues.js'
 import { unfinishedWithoutCommit } from './starts.js'
@@ -89,6 +90,7 @@ function whyNotReady(poll, group, partition) {
   const { groups, findings, options } = poll
   const owners = groups.ownersOf(group, partition)
   if (owners.length === 0) return 'has not been assigned'
+  if (isOutbox(owners[0])) return undefined
   if (group.isShare) {
     const share = partition.log.shares.find((one) => one.group === group.name)
     return share?.hasBegun && owners.every(({ id }) => share.members.includes(id)) ? undefined : 'has not yet fetched'

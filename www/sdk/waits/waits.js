@@ -5,7 +5,7 @@
 // queue counters. Those numbers only grow, so there was a moment between the two polls at which everything was
 // finished. `drained` then also allows for messages that have yet to reach a broker (grace.js).
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
-import { localReaders, withPromptCommits } from '../kafka/index.js'
+import { localReaders, openReplicas, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
 import { checkDrained } from './drained.js'
 import { Findings, blindSpotsText } from './findings.js'
@@ -23,6 +23,7 @@ import { SharedPolls } from './shared-polls.js'
  * @typedef {object} Thread
  * @property {string} host names them to the brokers
  * @property {ReturnType<typeof localReaders>} readers
+ * @property {ReturnType<typeof openReplicas>} replicas
  * @property {import('../messages.js').JobWorkers} jobWorkers
  */
 
@@ -116,7 +117,12 @@ export class Waits {
       closed.throwIfAborted()
       if (ended.aborted) return
 
-      const thread = { host: owner.clientHost(), readers: localReaders(closed), jobWorkers: this.#jobWorkers }
+      const thread = {
+        host: owner.clientHost(),
+        readers: localReaders(closed),
+        replicas: openReplicas(closed),
+        jobWorkers: this.#jobWorkers,
+      }
       if (snapshot) check({ ...snapshot, firstOfWait, options, history, thread, findings })
       findings.denials = snapshot?.denials ?? []
       report(findings)
