@@ -247,7 +247,7 @@ test("the docked panel survives a router that replaces the body, and shows an ou
   })
   await frame.locator('[data-clients]').waitFor()
   await page.evaluate(() => document.body.replaceWith(document.createElement('body')))
-  const error = frame.getByText('not sent: The server answered 503')
+  const error = frame.getByText('Last error: The server answered 503')
   await error.waitFor()
   await recover.evaluate((recover) => recover())
   await error.waitFor({ state: 'detached' })

@@ -80,6 +80,18 @@ export class Backlog {
   }
 
   /**
+   * The offsets of the first records from this offset on.
+   * @param {number} from
+   * @param {number} limit
+   */
+  firstFrom(from, limit) {
+    const offsets = []
+    for (const { first, end, isCommitted } of this.#runs)
+      for (let at = Math.max(first, from); isCommitted && at < end && offsets.length < limit; at++) offsets.push(at)
+    return offsets
+  }
+
+  /**
    * True if a range has no records, not even in a transaction that may still commit.
    * @param {number} from
    * @param {number} to

@@ -6,6 +6,7 @@ import { outboxGroupOf } from '../base/index.js'
 import { Cleaner } from './cleaner.js'
 import { Counter } from './counter.js'
 import { Failures } from './failures.js'
+import { firstWaiting } from './first-waiting.js'
 import { untilDelivered } from './flush.js'
 import { Hold } from './hold.js'
 import { LogReader } from './log-reader.js'
@@ -175,6 +176,12 @@ export class RecordOutbox {
   /** @type {Engine['failed']} */
   failed(limit) {
     return this.#failures.list(limit)
+  }
+
+  /** @type {Engine['waiting']} */
+  waiting(limit) {
+    const { topic } = this.#host.options
+    return firstWaiting({ topic, reader: this.#reader, counter: this.#counter, failures: this.#failures }, limit)
   }
 
   /** @type {Engine['decide']} */

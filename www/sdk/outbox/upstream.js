@@ -4,6 +4,7 @@ import { NewerStateError, TabmqOptionError, abortSignal, check, whole } from '..
 import { Store } from '../delivery/index.js'
 import { hasRows, openReplicas, topicConfigs, unlessUnknown } from '../kafka/index.js'
 import { asking, closingForMany, isPersisted, persist } from '../platform/index.js'
+import { answerDevtools } from './devtools-channel.js'
 import { errorOf, late, plainError, stopped } from './errors.js'
 import { newestTab } from './newest-tab.js'
 import { checkOptions } from './options.js'
@@ -25,6 +26,7 @@ const LIST = { limit: whole(0, Number.MAX_SAFE_INTEGER) }
  * @property {(reason: WakeReason) => void} wake
  * @property {(ended: AbortSignal) => Promise<void>} flush
  * @property {(limit: number | undefined) => Promise<FailedRecord[]>} failed
+ * @property {(limit: number) => Promise<import('./devtools-messages.js').WaitingRecord[]>} waiting the first ones
  * @property {(id: string, action: 'retry' | 'cancel') => Promise<boolean>} decide
  * @property {() => void} abandon ends the running requests, and stores nothing more
  * @property {() => Promise<void>} stop follows the abort of the host's signal
@@ -142,6 +144,8 @@ export class Upstream {
     this.#tellOtherTabs = connectTabs({ clusterId, topics }, (message) => this.#heard(message), signal)
     this.#tellOtherTabs({ asksForError: true })
     onReturn(() => this.#wakeAll('return'), signal)
+    const waiting = (/** @type {number} */ limit) => this.#ask((engine) => engine.waiting(limit))
+    answerDevtools(this, { clusterId, waiting, stopped: signal, closed: this.#cluster.closed })
     if (pull) {
       const polls = setInterval(() => isVisible() && this.#wakeAll('poll'), pullInterval)
       signal.addEventListener('abort', () => clearInterval(polls))

@@ -21,7 +21,7 @@ export function asText(bytes) {
 }
 
 /** As `asText`, for bytes that may end within a character. @param {Uint8Array} bytes */
-const startAsText = (bytes) =>
+export const startAsText = (bytes) =>
   asText(bytes) ?? asText(bytes.subarray(0, -1)) ?? asText(bytes.subarray(0, -2)) ?? asText(bytes.subarray(0, -3))
 
 /** Converts any bytes to text, for searching. @param {Uint8Array | null} bytes */

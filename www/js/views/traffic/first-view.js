@@ -8,13 +8,14 @@ import { endOf } from '../../state/lag.js'
 
 /**
  * The levels of evidence that the app uses a broker, from the weakest: none, it has data, it had traffic earlier, it
- * has a client now, or it has traffic now.
+ * has a client now, it has traffic now, or it has an outbox, whose unsent changes come first.
  */
 const NOTHING = 0
 const STORED = 1
 const EARLIER = 2
 const CONNECTED = 3
 const ACTIVE = 4
+const OUTBOX = 5
 /** The first view does not wait longer for the queue server, in ms. */
 const WAIT_MS = 2000
 const EVERY_MS = 700
@@ -78,8 +79,10 @@ async function gatherEvidence() {
 function kafkaEvidence() {
   const { store } = app
   const topics = /** @type {string[]} */ (store.userTopics())
+  const members = [...store.model.groups.values()].flatMap(({ members }) => members)
+  if (members.some(({ clientId }) => clientId === 'tabmq-upstream')) return OUTBOX
   if (topics.some((topic) => store.rate(`records/${topic}`) > 0)) return ACTIVE
-  if ([...store.model.groups.values()].some(({ members }) => members.length)) return CONNECTED
+  if (members.length) return CONNECTED
   if (topics.some((topic) => store.sources.partitions(topic).some(endOf))) return EARLIER
   return topics.length ? STORED : NOTHING
 }

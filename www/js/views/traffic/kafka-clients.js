@@ -6,7 +6,6 @@ import { rich, t } from '../../i18n/index.js'
 import { Rates } from '../../queues/traffic-rates.js'
 import { endOf, lagIn, lagOf, lagText } from '../../state/lag.js'
 import { readersOf } from '../topics/facts.js'
-import { OutboxErrors } from './outbox-errors.js'
 import { producers } from './producers.js'
 
 /**
@@ -42,12 +41,11 @@ export class KafkaClients {
 
   /** @param {() => void} changed */
   watch(changed) {
-    const errors = new OutboxErrors()
     const sample = () => {
-      this.#sample(errors)
+      this.#sample()
       changed()
     }
-    this.#sample(errors)
+    this.#sample()
     // Sample together with the lags, so that a topic's total and its groups' figures are from the same moment.
     const unwatch = app.store.watch(['lags'], sample)
     const unsubscribe = app.source.subscribe((event) => event.type === 'consumerFetched' && this.#noteFetch(event))
@@ -55,7 +53,6 @@ export class KafkaClients {
       unwatch()
       unsubscribe()
       this.#firstFetches.clear()
-      errors.close()
     }
   }
 
@@ -94,9 +91,7 @@ export class KafkaClients {
     }
   }
 
-  /** @param {OutboxErrors} errors */
-  #sample(errors) {
-    errors.ask()
+  #sample() {
     const topics = /** @type {string[]} */ (app.store.userTopics())
     const groups = [.../** @type {Map<string, Group>} */ (app.store.model.groups)].sort(([a], [b]) =>
       a.localeCompare(b),
@@ -108,11 +103,7 @@ export class KafkaClients {
       const ofTopic = reported.filter(({ topic }) => topic === totals.topic)
       return ofTopic.length ? producerRows(totals.topic, ofTopic) : totals.total ? [totals] : []
     })
-    this.#sampledRows = [
-      ...written,
-      ...groups.flatMap((group) => members(group, errors)),
-      ...topics.flatMap(grouplessReaderRows),
-    ]
+    this.#sampledRows = [...written, ...groups.flatMap(members), ...topics.flatMap(grouplessReaderRows)]
 
     const counts = new Map([...topicTotals, ...this.#sampledRows].flatMap(({ counts }) => counts))
     for (const [key, offset] of this.#firstFetches) {
@@ -184,18 +175,15 @@ function producerRows(topic, reported) {
 /**
  * A row for each topic of a group.
  * @param {[string, Group]} named
- * @param {OutboxErrors} errors
  * @returns {Found[]}
  */
-function members([name, { kind, members }], errors) {
+function members([name, { kind, members }]) {
   const ids = [...new Set(members.map(({ clientId }) => clientId))].sort()
   const more = ids.length > MEMBERS_MAX ? [t('traffic.more', { count: ids.length - MEMBERS_MAX })] : []
   const tags = ids.length
     ? [...ids.slice(0, MEMBERS_MAX), ...more].map((text) => ({ text }))
     : [{ text: t('traffic.noMembers'), isWarning: true }]
-  const error = errors.of(members)
-  const failure = error ? [{ text: t('traffic.notSent', { error }), isWarning: true }] : []
-  const group = { name, href: `#/groups/${encodeURIComponent(name)}`, tags: [...tags, ...failure] }
+  const group = { name, href: `#/groups/${encodeURIComponent(name)}`, tags }
 
   const places = lagOf(name).places.filter(({ committed }) => committed !== null)
   const waiting = { ...group, key: `group ${name}`, topic: '', counts: [], total: null, backlog: null }

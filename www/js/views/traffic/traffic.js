@@ -11,6 +11,7 @@ import { pathOf } from '../../shell/broker.js'
 import { lastKnown } from '../last-known.js'
 import '../messages/recent.js'
 import { KafkaClients } from './kafka-clients.js'
+import './outboxes.js'
 
 await addTexts('traffic')
 useStyles('./traffic.css', import.meta.url)
@@ -73,7 +74,7 @@ class Traffic extends View {
     // The chart starts when the view opens. Until it is full, its title says since when, as it lacks earlier traffic.
     const first = data[0][1] ?? 0
     const isShort = first > 0 && Number(data[0].at(-1)) - first < CHART_SECONDS - 5
-    return html`${head}${clients.notice()}
+    return html`${head}${clients.notice()}${this.broker === 'kafka' ? html`<tabmq-outboxes></tabmq-outboxes>` : ''}
       <div class="traffic-top">
         <section class="panel" data-clients>
           <div class="row spread">

@@ -181,6 +181,13 @@ export class TableOutbox {
     }))
   }
 
+  /** @type {Engine['waiting']} */
+  async waiting(limit) {
+    const records = []
+    for (const item of this.#tables.waiting()) if (records.push(upstreamRecordOf(item, null)) === limit) break
+    return records
+  }
+
   /** @type {Engine['decide']} */
   async decide(change, action) {
     const { journal, replicas } = this.#tables
