@@ -1,5 +1,5 @@
 import { VitePWA } from 'vite-plugin-pwa'
-import { serveTodos } from './api.js'
+import { createApi } from './api.js'
 
 /** Lets the page load offline. */
 const pwa = VitePWA({
@@ -7,6 +7,9 @@ const pwa = VitePWA({
   manifest: false,
 })
 
-const addApi = ({ middlewares }) => void middlewares.use('/todos', serveTodos)
+function addApi({ middlewares }) {
+  const api = createApi('todos.json')
+  middlewares.use((request, response, next) => (request.url.startsWith('/api/') ? api(request, response) : next()))
+}
 
 export default { plugins: [pwa, { name: 'todos', configureServer: addApi, configurePreviewServer: addApi }] }

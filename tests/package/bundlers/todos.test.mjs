@@ -1,4 +1,5 @@
 // examples/todos, built against the packed package. Its server is behind a proxy that fails in ordinary ways.
+// tests/package/offline-app/ plays the scenes of its store, without the page.
 //
 //   TABMQ_EXAMPLE_SEEDS=FIRST,COUNT   runs these seeds
 import assert from 'node:assert/strict'
@@ -8,10 +9,11 @@ import { createServer } from 'node:http'
 import { basename, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { defer, fromRoot, openChromium, resultFile, temporaryProfile } from '../../support/browser.mjs'
-import { becomes } from '../../support/page.mjs'
+import { defer, fromRoot, openChromium, temporaryProfile } from '../../support/browser.mjs'
+import { becomes, picture, violations } from '../../support/page.mjs'
 import { seeded } from '../../support/seeded.mjs'
 import { seedsFrom } from '../../support/variables.mjs'
+import { colleagueAt } from '../offline-app/server.mjs'
 import { bundlers, makeApp, run, startServer } from './tools.mjs'
 
 const VITE = 'vite/bin/vite.js'
@@ -23,8 +25,8 @@ const { folder, missing } = await bundlers()
 const OPTIONS = { timeout: 900_000, skip: missing }
 
 /**
- * Builds the app, and starts its server and the proxy. `fault` says what happens to the next POST: a status, `lost` for
- * a lost response, or `late` for a request that fails and reaches the server only with `deliverLate`.
+ * Builds the app, and starts its server and the proxy. `fault` says what happens to the next change: a status, `lost`
+ * for a lost response, or `late` for a request that fails and reaches the server only with `deliverLate`.
  */
 async function startApp(t) {
   const cwd = await makeApp(t, folder)
@@ -34,25 +36,32 @@ async function startApp(t) {
   assert.equal(code, 0, output)
   const server = await startServer(t, [VITE, 'preview', '--host=127.0.0.1'], { cwd, folder })
 
+  const colleague = await colleagueAt(new URL(server).origin)
   const late = []
   const app = {
     fault: () => null,
-    post: (records) => fetch(`${server}todos`, { method: 'POST', body: JSON.stringify(records) }),
-    rows: async () => (await fetch(`${server}todos`)).json(),
+    colleague,
+    lines: async () =>
+      Object.values((await colleague.rows()).todos)
+        .map(lineOf)
+        .sort(),
     deliverLate: () => Promise.all(late.splice(0).map((forward) => forward())),
   }
   async function relay(request, response) {
-    const { method, url } = request
-    const body = method === 'POST' ? await buffer(request) : undefined
-    const forward = () => fetch(new URL(url, server), { method, body })
-    const fault = body && app.fault()
+    const { method, url, headers } = request
+    const body = method === 'GET' ? undefined : await buffer(request)
+    const forward = () => fetch(new URL(url, server), { method, body, headers: Object(headers) })
+    const fault = headers['idempotency-key'] && app.fault()
     if (typeof fault === 'number') return response.writeHead(fault).end()
     if (fault === 'late') late.push(forward)
     if (fault === 'lost') await forward()
     if (fault) return response.destroy()
 
     const answer = await forward()
-    response.writeHead(answer.status, { 'content-type': answer.headers.get('content-type') ?? 'text/plain' })
+    response.writeHead(answer.status, {
+      'content-type': answer.headers.get('content-type') ?? 'text/plain',
+      'set-cookie': answer.headers.getSetCookie(),
+    })
     response.end(Buffer.from(await answer.arrayBuffer()))
   }
   const proxy = createServer((request, response) => relay(request, response).catch(() => response.destroy()))
@@ -62,27 +71,43 @@ async function startApp(t) {
 }
 
 const lineOf = ({ title, isDone }) => `${title}${isDone ? ' (done)' : ''}`
-const rowOf = (page, title) => page.getByRole('list', { name: 'To do' }).locator('li', { hasText: title })
+const rowOf = (page, title) => page.locator('section li', { hasText: title })
+const press = (scope, name) => scope.getByRole('button', { name, exact: true }).click()
 
 /** The rows that a tab shows, as sorted lines. */
 async function shownIn(page) {
-  await page.getByLabel('Title').waitFor()
+  await page.getByLabel('New list').waitFor()
   const read = (items) => items.map((it) => ({ title: it.textContent.trim(), isDone: it.control.checked }))
   return (await page.locator('li label').evaluateAll(read)).map(lineOf).sort()
 }
 
+async function enter(page, label, text) {
+  await page.getByLabel(label).fill(text)
+  await page.getByLabel(label).press('Enter')
+}
+
 async function add(page, title) {
-  await page.getByLabel('Title').fill(title)
-  await page.getByRole('button', { name: 'Add' }).click()
+  await enter(page, 'New item', title)
   await rowOf(page, title).waitFor()
 }
 
-/** Ends the outbox's pauses, as the user would, until the tab says this. */
-async function untilStatus(page, text) {
+async function rename(page, row, title) {
+  page.once('dialog', (dialog) => dialog.accept(title))
+  await press(row, 'Rename')
+}
+
+const statusOf = (page) => page.getByRole('status').textContent()
+const says = (page, text) => becomes(() => statusOf(page), text)
+
+/** Ends the outbox's pauses, and sends again what has failed because the server took a later change first. */
+async function keepMine(page) {
   await becomes(async () => {
-    await page.evaluate(() => document.querySelector('[role=status] button')?.click())
-    return (await page.getByRole('status').textContent()).trim()
-  }, text)
+    await page.evaluate(() => {
+      for (const button of document.querySelectorAll('button'))
+        if (['Sync now', 'Keep mine'].includes(button.textContent)) button.click()
+    })
+    return statusOf(page)
+  }, SYNCED)
 }
 
 for (let seed = FIRST; seed < FIRST + COUNT; seed++)
@@ -93,6 +118,9 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
     const { context, open } = await openChromium(t, { profile: await temporaryProfile(t) })
     const tabs = [await open(app.url)]
     await tabs[0].evaluate(async () => void (await navigator.serviceWorker.ready))
+    await enter(tabs[0], 'Your name', 'Ann')
+    await enter(tabs[0], 'New list', 'Home')
+    await becomes(async () => Object.keys((await app.colleague.rows()).lists).length, 1)
     tabs.push(await open(app.url), await open(app.url))
 
     /** What the user has entered. */
@@ -113,7 +141,7 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
       },
       async remove(page) {
         const [{ title }] = rows.splice(random(rows.length), 1)
-        await rowOf(page, title).getByRole('button', { name: 'Delete' }).click()
+        await press(rowOf(page, title), 'Delete')
       },
     }
     const serverRandom = seeded(seed + 1000)
@@ -138,52 +166,74 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
       await shows(page)
       await (rows.length < 3 ? edits.add : pick([edits.add, edits.tick, edits.tick, edits.remove]))(page, step)
       await shows(page)
-      await page.evaluate(() => document.querySelector('[role=status] button')?.click())
+      await press(page, 'Sync now')
     }
 
     await context.setOffline(false)
     app.fault = () => null
-    for (const page of tabs) await untilStatus(page, SYNCED)
+    for (const page of tabs) await keepMine(page)
     await app.deliverLate()
-    assert.deepEqual(
-      Object.values(await app.rows())
-        .map(lineOf)
-        .sort(),
-      lines(),
-    )
+    assert.deepEqual(await app.lines(), lines())
     for (const page of tabs) {
       await page.reload()
       await shows(page)
     }
   })
 
-test('a refused change stays visible in every tab, until it is sent again or discarded', OPTIONS, async (t) => {
+test('every tab shows conflicts, asks for a login, and is cleared at the logout', OPTIONS, async (t) => {
   const app = await startApp(t)
-  await app.post([{ id: 'of another device', key: '0', value: '{"title":"Bread","isDone":true}' }])
-  const { open } = await openChromium(t, { profile: await temporaryProfile(t) })
+  const { colleague } = app
+  await colleague.change('lists', '0', { title: 'Shopping' })
+  for (const title of ['Bread', 'Jam', 'Milk']) await colleague.change('todos', title, { title, list: '0' })
+  const { context, open } = await openChromium(t, { profile: await temporaryProfile(t) })
   const first = await open(app.url)
+  await enter(first, 'Your name', 'Ann Lee')
+  await first.getByRole('alert').getByText('A name has').waitFor()
+  await picture(first, 'todos-login.png')
+  await enter(first, 'Your name', 'Ann')
+  await becomes(() => shownIn(first), ['Bread', 'Jam', 'Milk'])
   const second = await open(app.url)
-  await becomes(() => shownIn(second), ['Bread (done)'])
+  const marksIn = (page) => page.locator('section li small').allTextContents()
 
-  app.fault = () => 409
-  await add(first, 'Tea')
-  await untilStatus(second, 'The server has refused 1 change.')
-  app.fault = () => null
-  await add(first, 'long '.repeat(20).trim())
+  await context.clearCookies()
+  await rename(first, rowOf(first, 'Bread'), 'Rye bread')
+  await press(rowOf(first, 'Jam'), 'Delete')
+  await colleague.change('todos', 'Bread', { title: 'White bread' })
+  await colleague.change('todos', 'Jam', { isDone: true })
+  for (const page of [first, second]) await says(page, 'Please log in again. 2 changes to send.')
+  await becomes(() => marksIn(second), ['Waiting', 'Saved'])
+  await picture(second, 'todos-expired.png')
+
+  await press(first, 'Log in')
+  await second.getByRole('status').getByText('refused 2 changes').waitFor()
+  assert.equal(await statusOf(second), 'The server has refused 2 changes.')
   await second.reload()
-  await untilStatus(second, 'The server has refused 2 changes.')
-  const refused = second.getByRole('list', { name: 'Refused' }).locator('li')
-  await becomes(() => refused.count(), 2)
-  await second.screenshot({ path: await resultFile('todos-refused.png') })
-
-  await refused.filter({ hasText: 'Tea' }).getByRole('button', { name: 'Retry' }).click()
-  await refused.filter({ hasText: 'long' }).getByRole('button', { name: 'Discard' }).click()
-  await untilStatus(first, SYNCED)
-  assert.deepEqual(
-    Object.values(await app.rows())
-      .map(lineOf)
-      .sort(),
-    ['Bread (done)', 'Tea'],
+  const failed = second.getByRole('list', { name: 'Failed changes' }).locator('li')
+  await becomes(
+    () => failed.locator('span').allTextContents(),
+    ['Mine: Rye bread', 'Theirs: White bread, by cy', 'Mine: deleted', 'Theirs: Jam (done), by cy'],
   )
-  await becomes(() => shownIn(first), ['Bread (done)', 'Tea'])
+  await becomes(() => marksIn(first), ['Failed', 'Saved'])
+  assert.deepEqual(await violations(second), [])
+  await second.setViewportSize({ width: 390, height: 700 })
+  await picture(second, 'todos-failed.png')
+
+  await press(failed.filter({ hasText: 'bread' }), 'Keep mine')
+  await press(failed.filter({ hasText: 'Jam' }), 'Take theirs')
+  await says(first, SYNCED)
+  const agreed = ['Jam (done)', 'Milk', 'Rye bread']
+  assert.deepEqual(await app.lines(), agreed)
+  await becomes(() => shownIn(first), agreed)
+  await becomes(() => marksIn(first), ['Saved', 'Saved', 'Saved'])
+
+  app.fault = () => 503
+  await add(first, 'Discarded')
+  second.once('dialog', (dialog) => dialog.accept())
+  await press(second, 'Log out')
+  for (const page of [first, second]) await page.getByLabel('Your name').waitFor()
+  await becomes(() => context.cookies(), [])
+  app.fault = () => null
+  await enter(first, 'Your name', 'Ann')
+  await becomes(() => shownIn(first), agreed)
+  await says(first, SYNCED)
 })
