@@ -109,17 +109,74 @@ test("the consumer of the package's README gets its record", LIMIT, async (t) =>
   await prints(printed, 'two apples')
 })
 
-for (const path of ['README.md', SYNC])
-  test(`the list of ${path} shows its rows, and sends the user's changes`, { ...LIMIT, tags: ['ci'] }, async (t) => {
-    const server = `const sent = []
-      const fetch = async (url, { body }) => (sent.push(...JSON.parse(body)), new Response(null, { status: 204 }))\n`
-    const report = `console.log(JSON.stringify(sent.map(({ key, value }) => [key, value]).sort()))\n`
-    const code = samplesOf(path)[path === SYNC ? 0 : 1]
-    const { printed } = await runInPage(t, USER + server + code + report + samplesOf(SYNC)[1])
-    await prints(printed, JSON.stringify(Object.entries({ 3: null, 7: '{"title":"Tea"}' })))
-    await prints(printed, 'Tea')
-    await prints(printed, '2 rows')
-  })
+test(
+  "the README's list pulls the server's rows, and sends the user's changes",
+  { ...LIMIT, tags: ['ci'] },
+  async (t) => {
+    const server = `async function fetch(url, { body } = {}) {
+      if (!body) return Response.json({ rows: [{ topic: 'todos', key: '9', value: { title: 'Jam' } }], cursor: 1 })
+      for (const { key, value } of JSON.parse(body)) console.log('sent', key, value)
+      return new Response(null, { status: 204 })
+    }\n`
+    const report =
+      "todos.subscribe(({ rows }) => console.log(rows.get('7').title, todos.status('7'), rows.get('9')?.title))"
+    const { printed } = await runInPage(t, USER + server + samplesOf('README.md')[1] + report)
+    await prints(printed, 'Tea synced Jam')
+    assert.deepEqual(
+      printed.filter((line) => line.startsWith('sent')),
+      ['sent 7 {"title":"Tea"}', 'sent 3 null'],
+    )
+  },
+)
+
+test(
+  'the notes are sent in order, and the user wins a conflict with a pulled row',
+  { ...LIMIT, tags: ['ci'] },
+  async (t) => {
+    const [start, reading, deciding, state] = samplesOf(SYNC)
+    const page = JSON.parse(/^```json\n(.*?)^```/ms.exec(read(SYNC))[1])
+    /** @type {string[]} */
+    const sent = []
+    /** @param {import('playwright-core').Route} route */
+    function answer(route) {
+      const request = route.request()
+      const { pathname } = new URL(request.url())
+      // The page of the manual has a colleague's version of the note, which is made after the user's first pull.
+      if (request.method() === 'GET') return route.fulfill({ json: sent.length ? page : { rows: [], cursor: 0 } })
+      const { 'if-match': version = 'new', 'content-type': type } = request.headers()
+      sent.push(`${request.method()} ${pathname} ${version} ${type}`)
+      if (pathname.includes('notes') && version !== '"3"') return route.fulfill({ status: 412, json: 'changed' })
+      return route.fulfill({ json: { ...request.postDataJSON(), version: 4 } })
+    }
+    const conflict = `await new Promise(function look(done) {
+      outbox.failed().then(([change]) => (change?.base ? done() : setTimeout(look, 50, done)))
+    })
+    const confirm = (question) => (console.log(question), true)\n`
+    const end = "await outbox.flush()\nconsole.log('version', notes.get('7').version)"
+    const program = [USER, start, reading, conflict, deciding, state, end].join('')
+    const { printed } = await runInPage(
+      t,
+      program,
+      async ({ context }) => void (await context.route('**/api/**', answer)),
+    )
+
+    const question = 'The server has {"title":"Jam","version":3}. Replace it with {"folder":"1","title":"Tea"}?'
+    const lines = [
+      'waiting',
+      'Tea',
+      '1 rows',
+      '412 changed',
+      question,
+      '0 changes are not saved yet, and 0 have failed',
+    ]
+    for (const line of [...lines, 'version 4']) await prints(printed, line)
+    const requests = ['PUT /api/folders/1 new', 'PUT /api/notes/7 new', 'PUT /api/notes/7 "3"']
+    assert.deepEqual(
+      sent,
+      requests.map((line) => `${line} application/json`),
+    )
+  },
+)
 
 test('the quick start works without a bundler, and continues after a reload', LIMIT, async (t) => {
   const report = "cluster.on('event', ({ type, offset }) => console.log(`${type} ${offset}`))"

@@ -54,7 +54,10 @@ export interface CommonUpstreamOptions<Cursor = unknown> {
    *
    * `signal` is aborted after `timeout`. Pass it on to `fetch`.
    */
-  send: (records: UpstreamRecord[], context: { signal: AbortSignal }) => UpstreamResult | PromiseLike<UpstreamResult>
+  send: (
+    records: [UpstreamRecord, ...UpstreamRecord[]],
+    context: { signal: AbortSignal },
+  ) => UpstreamResult | PromiseLike<UpstreamResult>
   /**
    * Fetches the server's rows for tables, and returns a page, or a response that has one as JSON. It gets the cursor of
    * the last stored page. After an error it is called again.
