@@ -235,7 +235,7 @@ test('the to-do example', { timeout: 900_000 }, async (t) => {
     await inBoth(async (tab) => (await tab.state()).failed, 11)
     await second.update('lists', 'long', { title: 'Short' })
     pass()
-    await becomes(() => server.changes().at(-1), 'PUT todos/item-199 200')
+    for (const key of keys) await until(`${key} has arrived`, () => server.changes().includes(`PUT todos/${key} 200`))
     assert.deepEqual(server.changes(), [
       'PUT lists/long 422',
       ...keys.slice(0, 11).map((key) => `PUT todos/${key} 422`),
