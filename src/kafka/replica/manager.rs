@@ -190,6 +190,9 @@ impl ReplicaManager {
     fn assign(&mut self, turn: &mut Turn<'_>, spec: &PartitionSpec) {
         let id = spec.log_id();
         if !self.replicas.partitions.contains_key(&id) {
+            if self.stored.is_stray(id) {
+                compaction::reopened(&mut self.replicas, turn.now);
+            }
             let mut partition = self
                 .stored
                 .open(turn, spec, self.checkpoint.high_watermark(id));

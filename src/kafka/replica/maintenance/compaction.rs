@@ -1,12 +1,29 @@
 //! Chooses the next log to compact (Kafka's `LogCleanerManager`): one at a time, the dirtiest
 //! first. Each replica compacts its own log.
 
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::LogId;
 use tabmq_effects::Turn;
 
 use super::reclaim::lacks_space;
 use crate::state::cleaning::{is_worth_cleaning, keys_budget};
 use crate::state::replicas::{PeriodicTask, Replicas};
+
+/// The time for which a broker's first clients have its storage to themselves.
+const FIRST_ROUND: Duration = Duration::from_secs(2);
+
+/// Called when a log from storage is served again. A visit to a page may be shorter than
+/// `log.cleaner.backoff.ms`, and the log would then grow with each one.
+pub(crate) fn reopened(replicas: &mut Replicas, now: Instant) {
+    let tasks = &mut replicas.periodic_tasks;
+    let soon = now + FIRST_ROUND;
+    if tasks
+        .deadline(&PeriodicTask::Clean)
+        .is_none_or(|planned| soon < planned)
+    {
+        tasks.set(PeriodicTask::Clean, soon);
+    }
+}
 
 /// Begins the most urgent cleaning, unless one is under way.
 pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {

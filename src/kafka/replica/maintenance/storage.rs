@@ -98,6 +98,11 @@ impl StoredLogs {
         self.strays.keys().copied().collect()
     }
 
+    /// True if storage has this log, and no known partition does.
+    pub(crate) fn is_stray(&self, id: LogId) -> bool {
+        self.strays.contains_key(&id)
+    }
+
     /// Opens a replica with the log found in storage, or with a new one. `high_watermark` comes
     /// from the checkpoint.
     pub(crate) fn open(

@@ -3,6 +3,7 @@
 
 mod changes;
 mod checkpoints;
+mod cleaning;
 mod compressing;
 mod consuming;
 mod damage;
