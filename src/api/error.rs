@@ -10,6 +10,8 @@ pub struct Error {
     pub(crate) code: Option<String>,
     pub(crate) is_retriable: bool,
     pub(crate) outcomes: Vec<SendOutcome>,
+    pub(crate) status: Option<u16>,
+    pub(crate) body: Option<String>,
 }
 
 /// What has become of a record of a failed send: see [`Error::outcomes`].
@@ -38,6 +40,8 @@ pub enum ErrorKind {
     Kafka,
     /// No broker could be reached, or none answered in time.
     Unavailable,
+    /// Your server has not accepted a record of an outbox, which now counts as failed.
+    Refused,
     /// Any other failure.
     Other,
 }
@@ -51,6 +55,8 @@ impl Error {
             code: None,
             is_retriable: false,
             outcomes: Vec::new(),
+            status: None,
+            body: None,
         }
     }
 
@@ -99,6 +105,17 @@ impl Error {
     /// where any of the records may be stored.
     pub fn outcomes(&self) -> &[SendOutcome] {
         &self.outcomes
+    }
+
+    /// For an error of an outbox's `send` or `pull`, the HTTP status, if your server has answered.
+    pub fn status(&self) -> Option<u16> {
+        self.status
+    }
+
+    /// The body of that answer, unless it is empty, late or over 64 KiB. JSON has passed through
+    /// JavaScript, which rounds integers above 2^53.
+    pub fn body(&self) -> Option<&str> {
+        self.body.as_deref()
     }
 }
 

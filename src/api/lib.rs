@@ -20,6 +20,6 @@ pub use web::{
     Admin, Changes, Cluster, ClusterBuilder, Committer, Consumer, ConsumerBuilder,
     ConsumerSelector, Delivery, Event, Events, FailedRecord, Fault, Flush, GroupOffset,
     InjectedFault, Message, Messages, NewTopic, Outbox, OutboxBuilder, OutboxRecord, OutboxRequest,
-    OutboxState, OutboxStates, Partition, PartitionOffsets, Position, Producer, Record, Table,
-    Verdict, Wait,
+    OutboxState, OutboxStates, Page, Partition, PartitionOffsets, Position, Producer, PullRequest,
+    Pulled, Record, RequestError, RowStatus, Table, Verdict, Wait,
 };

@@ -2,7 +2,10 @@
 //! file.
 
 use futures_util::{StreamExt, TryStreamExt};
-use tabmq::{Cluster, Error, Message, NewTopic, Profile, Record, Verdict};
+use tabmq::{
+    Cluster, Error, FailedRecord, Message, NewTopic, Outbox, OutboxRequest, Profile, PullRequest,
+    Pulled, Record, RowStatus, Verdict,
+};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_test::wasm_bindgen_test;
 
@@ -45,6 +48,13 @@ async fn the_samples_of_the_guide_run() -> Result<(), Error> {
     drop(consumer);
 
     keep_a_table(17).await?;
+    let refusing = cluster.outbox_for(["prices.own"]).start(async |_| Ok(Verdict::Status(422, String::new()))).await?;
+    cluster.table("prices.own").await?.put("tea", &1_u8).await?;
+    assert!(refusing.flush().await.is_err());
+    decide::<u8>(&refusing).await?;
+    refusing.flush().await?;
+    drop(refusing);
+
     match cluster.admin().create_topic(NewTopic::new("orders", 3)).await {
         Err(error) if error.code() == Some("TOPIC_ALREADY_EXISTS") => {}
         result => result?,
@@ -75,23 +85,55 @@ async fn the_samples_of_the_guide_run() -> Result<(), Error> {
 
 #[rustfmt::skip]
 async fn keep_a_table(user_id: u32) -> Result<(), Error> {
-    let send = async |_| Ok(Verdict::Delivered);
-    let from_server = Todo { title: "Milk".into() };
-
-    #[derive(serde::Serialize, serde::Deserialize)]
-    struct Todo { title: String }
+    #[derive(Default, serde::Serialize, serde::Deserialize)]
+    struct Todo { title: String, is_done: bool }
 
     let cluster = Cluster::builder(format!("todos-{user_id}")).open().await?;
+    let lists = cluster.table::<String>("lists").await?;
     let todos = cluster.table::<Todo>("todos").await?;
-    let outbox = cluster.outbox("todos").mix_keys().start(send).await?;
+    let outbox = cluster.outbox_for(["lists", "todos"]).pull(pull).start_with(send).await?;
 
-    todos.put("7", &Todo { title: "Tea".into() }).await?;    // stored, shown in every tab, and sent
+    lists.put("1", &"Home".into()).await?;    // stored, shown in every tab, and sent
+    todos.update("7", |todo| Todo { is_done: true, ..todo.unwrap_or_default() }).await?;
     todos.delete("3").await?;
-    todos.put_local("9", &from_server).await?;               // shown, but not sent back
-    outbox.flush().await?;                                   // the server has everything up to here
-    assert_eq!(todos.get("7")?.unwrap().title, "Tea");
+    outbox.flush().await?;                    // the server has everything up to here
+    assert_eq!(todos.status("7")?, RowStatus::Synced);
 
-    cluster.destroy().await?;                                // at the logout
+    cluster.destroy().await?;                 // at the logout
+    Ok(())
+}
+
+#[rustfmt::skip]
+async fn send(request: OutboxRequest) -> Result<Verdict, Box<dyn std::error::Error>> {
+    let (status, body) = post("/api/changes", serde_json::to_string(request.records())?).await?;
+    Ok(Verdict::Status(status, body))
+}
+
+async fn pull(request: PullRequest) -> Result<Pulled, Box<dyn std::error::Error>> {
+    let since: u64 = request.cursor()?.unwrap_or(0);
+    let (status, body) = get(&format!("/api/changes?since={since}")).await?;
+    Ok(Pulled::Status(status, body))
+}
+
+async fn post(_path: &str, _body: String) -> std::io::Result<(u16, String)> {
+    Ok((204, String::new()))
+}
+
+async fn get(_path: &str) -> std::io::Result<(u16, String)> {
+    Ok((200, r#"{ "rows": [], "cursor": 1 }"#.into()))
+}
+
+#[rustfmt::skip]
+async fn decide<Todo: serde::de::DeserializeOwned>(outbox: &Outbox) -> Result<(), Error> {
+    let prefers = |mine: Option<Todo>, _| mine.is_some();
+    for FailedRecord { record, error, .. } in outbox.failed(100).await? {
+        let (mine, theirs): (Option<Todo>, Option<Todo>) = (record.json()?, record.base_json()?);
+        if error.status() == Some(412) && prefers(mine, theirs) {
+            outbox.retry(&record.id).await?;
+        } else {
+            outbox.cancel(&record.id).await?;    // the table shows the server's row again
+        }
+    }
     Ok(())
 }
 

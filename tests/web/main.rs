@@ -8,7 +8,7 @@
 //! - `workers`: three brokers in Web Workers, a producer and a consumer;
 //! - `rebalance`: the members of a group share a topic;
 //! - `backlog`: partitions take turns, and the page stays alive;
-//! - `table` and `outbox`: rows that are stored, shown and sent to a server;
+//! - `table`, `outbox` and `sync`: rows that are stored, shown, sent to a server and pulled;
 //! - `election`: a leader is killed, and no acknowledged record is lost;
 //! - `queues`: an AMQP client publishes and consumes, through a queue server that is killed in
 //!   between.
@@ -37,6 +37,7 @@ mod rebalance;
 mod sends;
 mod storage;
 mod support;
+mod sync;
 mod table;
 mod turns;
 mod waits;

@@ -156,7 +156,7 @@ async fn changes_arrive_in_few_requests(cluster: &Cluster) -> Result<(), Error> 
         state.is_active && (state.waiting, state.delivered) == (0, 52)
     })
     .await;
-    assert_eq!(cluster.table::<u64>("ids").await?.rows()?.len(), 50);
+    assert_eq!(cluster.table::<u64>("ids").await?.rows()?.len(), 51);
 
     let mut states = outbox.states();
     outbox.stop().await?;
@@ -175,9 +175,9 @@ async fn refused_records_are_retried_or_cancelled(cluster: &Cluster) -> Result<(
     let send = async move |_| Ok(answer.borrow().clone());
     let builder = cluster.outbox("notes").dead_letter_topic("refused");
     let outbox = builder.retry_delays(HOUR, HOUR).start(send).await?;
-    let table = cluster.table::<u8>("notes").await?;
-    table.put("a", &1).await?;
-    table.put("b", &2).await?;
+    let records = [("a", "1"), ("b", "2")];
+    let records = records.map(|(key, value)| Record::to("notes").key(key).value(value));
+    cluster.producer().send_batch(records).await?;
 
     let state = state_when(&outbox, |state| state.failing == 2).await;
     assert_eq!(state.error.unwrap().to_string(), "offline");
@@ -186,7 +186,7 @@ async fn refused_records_are_retried_or_cancelled(cluster: &Cluster) -> Result<(
 
     verdict.replace(Verdict::Refused("too short".into()));
     outbox.try_now();
-    fails(outbox.flush().await, ErrorKind::Other, "outboxRefused");
+    fails(outbox.flush().await, ErrorKind::Refused, "outboxRefused");
     state_when(&outbox, |state| (state.waiting, state.failed) == (0, 2)).await;
     assert_eq!(outbox.failed(1).await?.len(), 1);
     let mut failed = outbox.failed(10).await?;
@@ -241,6 +241,7 @@ async fn a_response_is_judged_by_the_rules_of_the_package(cluster: &Cluster) -> 
             "{failed:?}"
         );
     }
+    assert_eq!(failed[1].error.status(), Some(422));
     step!("200 delivers, 422 refuses, and 503 and an error are retried");
     Ok(())
 }

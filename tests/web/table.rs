@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use tabmq::{Changes, Cluster, Error, ErrorKind, Record, Table};
+use tabmq::{Changes, Cluster, Error, ErrorKind, Record, RowStatus, Table};
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::support::{fails, step};
@@ -22,6 +22,7 @@ async fn a_table_writes_and_reads_rows() -> Result<(), Error> {
     rows_stay_exact(&cluster).await?;
     writes_keep_their_order_and_outlive_their_handles(&cluster).await?;
     every_table_hears_the_changed_keys(&cluster).await?;
+    updates_lose_no_change(&cluster).await?;
     bad_rows_are_errors(&cluster).await?;
 
     let table = cluster.table::<u8>("counts").await?;
@@ -67,6 +68,7 @@ async fn rows_stay_exact(cluster: &Cluster) -> Result<(), Error> {
 async fn writes_keep_their_order_and_outlive_their_handles(cluster: &Cluster) -> Result<(), Error> {
     let counts = cluster.table::<u32>("ordered").await?;
     let writes: Vec<_> = (0..100).map(|count| counts.put("a", &count)).collect();
+    assert_eq!(counts.get("a")?, Some(99));
     for write in writes.into_iter().rev() {
         write.await?;
     }
@@ -101,6 +103,20 @@ async fn every_table_hears_the_changed_keys(cluster: &Cluster) -> Result<(), Err
     Ok(())
 }
 
+async fn updates_lose_no_change(cluster: &Cluster) -> Result<(), Error> {
+    let first = cluster.table::<u64>("visits").await?;
+    let second = cluster.table::<u64>("visits").await?;
+    let count = |visits: Option<u64>| visits.unwrap_or(u64::MAX - 21) + 1;
+    drop(first.update("home", count));
+    let tables = [&first, &second].into_iter().cycle().take(20);
+    futures_util::future::try_join_all(tables.map(|table| table.update("home", count))).await?;
+    first.sync().await?;
+    assert_eq!(first.get("home")?, Some(u64::MAX));
+    assert_eq!(first.status("home")?, RowStatus::Synced);
+    step!("overlapping updates of two tables all count");
+    Ok(())
+}
+
 async fn bad_rows_are_errors(cluster: &Cluster) -> Result<(), Error> {
     let invalid = ErrorKind::InvalidInput;
     fails(cluster.table::<f64>("no spaces").await, invalid, "topic");
@@ -130,11 +146,29 @@ async fn bad_rows_are_errors(cluster: &Cluster) -> Result<(), Error> {
     let rows = rates.rows()?;
     assert!(rows["milk"].is_err() && rows["tea"] == Ok(0.5), "{rows:?}");
 
-    producer
-        .send(Record::to("rates").key([0xff]).value("1"))
-        .await?;
-    rates.sync().await?;
-    fails(rates.rows(), ErrorKind::Other, "not UTF-8");
+    fails(rates.update("milk", |_| 1.0).await, invalid, "row 'milk'");
+    fails(
+        rates.update("tea", |_| f64::NAN).await,
+        invalid,
+        "row 'tea'",
+    );
+    assert_eq!(rates.get("tea")?, Some(0.5));
+
+    let mut changes = rates.changes();
+    let binary = [0xfe, 0xff].map(|byte| Record::to("rates").key([byte]).value("1"));
+    producer.send_batch(binary).await?;
+    let mut keys = BTreeSet::new();
+    while !keys.contains("\u{fffd}fe") || !keys.contains("\u{fffd}ff") {
+        keys.extend(changes.next().await.expect("the table runs")?);
+    }
+    let mut rows = rates.rows()?;
+    assert_eq!((rows.len(), &rows["tea"]), (4, &Ok(0.5)));
+    fails(rows.remove("\u{fffd}fe").unwrap(), invalid, "not UTF-8");
+    fails(rates.get("\u{fffd}ff"), invalid, "not UTF-8");
+    fails(rates.delete("\u{fffd}ff").await, invalid, "not UTF-8");
+    rates.put("\u{fffd}fd", &2.0).await?;
+    assert_eq!(rates.get("\u{fffd}fd")?, Some(2.0));
+    assert_eq!(changed(&mut changes, 1).await?, ["\u{fffd}fd"]);
     step!("a row that does not fit is an error, and hides no other");
     Ok(())
 }

@@ -185,9 +185,17 @@ impl Cluster {
         Table::open(Arc::clone(&self.shared), topic).await
     }
 
-    /// Begins to configure an outbox, which delivers the records of a topic to your server.
+    /// Begins to configure an outbox, which delivers the records of a topic, or the changes of one
+    /// table, to your server.
     pub fn outbox(&self, topic: impl Into<String>) -> OutboxBuilder {
-        OutboxBuilder::new(Arc::clone(&self.shared), topic.into())
+        OutboxBuilder::of_topic(Arc::clone(&self.shared), topic.into())
+    }
+
+    /// Begins to configure an outbox for related tables, which delivers their changes in the order
+    /// of the writes.
+    pub fn outbox_for(&self, tables: impl IntoIterator<Item = impl Into<String>>) -> OutboxBuilder {
+        let topics = tables.into_iter().map(Into::into).collect();
+        OutboxBuilder::of_tables(Arc::clone(&self.shared), topics)
     }
 
     /// Returns a client that manages topics and looks up offsets.

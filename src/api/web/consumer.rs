@@ -54,9 +54,9 @@ impl ConsumerBuilder {
     }
 
     /// Sets how long you may work on one message before the group gives your partitions to other
-    /// members. The default is one minute, and the maximum is a day.
+    /// members. The default is one minute, and a time above a day counts as a day.
     pub fn max_poll_interval(mut self, interval: Duration) -> Self {
-        self.options.max_poll_interval = Some(interval.as_millis() as f64);
+        self.options.max_poll_interval = Some(js::ms_up_to_a_day(interval));
         self
     }
 

@@ -5,8 +5,9 @@ use std::io::Read;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Context, Waker};
+use std::time::Duration;
 
-use js_sys::{Array, Float64Array, Function, Object, Promise, Reflect, Uint8Array};
+use js_sys::{Array, Float64Array, Function, JSON, Object, Promise, Reflect, Uint8Array};
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize};
 use wasm_bindgen::prelude::*;
@@ -77,6 +78,12 @@ extern "C" {
         value: Option<Uint8Array>,
         upstream: bool,
     ) -> Promise;
+    #[wasm_bindgen(method)]
+    pub fn update(this: &TableHandle, key: &str, change: &JsValue) -> Promise;
+    #[wasm_bindgen(method, catch)]
+    pub fn status(this: &TableHandle, key: &str) -> Result<JsValue, JsValue>;
+    #[wasm_bindgen(method, js_name = isBinary)]
+    pub fn is_binary(this: &TableHandle, key: &str) -> bool;
     #[wasm_bindgen(method, catch)]
     pub fn get(this: &TableHandle, key: &str) -> Result<Option<Vec<u8>>, JsValue>;
     #[wasm_bindgen(method, catch)]
@@ -225,10 +232,14 @@ impl Shared {
     ) -> Result<JsValue, Error> {
         let options = to_js(options)?;
         let abort = AbortOnDrop(AbortController::new());
-        Reflect::set(&options, &"signal".into(), &abort.0.signal())
-            .map_err(|thrown| error(&thrown))?;
+        set(&options, "signal", abort.0.signal());
         self.call(object, method, options).await
     }
+}
+
+/// A signal that is never aborted.
+pub fn idle_signal() -> web_sys::AbortSignal {
+    AbortController::new().signal().unchecked_into()
 }
 
 struct AbortOnDrop(AbortController);
@@ -287,6 +298,16 @@ pub fn get(object: &JsValue, name: &str) -> JsValue {
     Reflect::get(object, &name.into()).unwrap_or_default()
 }
 
+/// Sets a field of an object that this crate has made, which takes any field.
+pub fn set(object: &JsValue, name: &str, value: JsValue) {
+    Reflect::set(object, &name.into(), &value).ok();
+}
+
+/// For the package's options that take at most a day, so that `Duration::MAX` is valid.
+pub fn ms_up_to_a_day(time: Duration) -> f64 {
+    time.min(Duration::from_hours(24)).as_millis() as f64
+}
+
 pub fn to_js(value: &impl Serialize) -> Result<JsValue, Error> {
     let serializer = serde_wasm_bindgen::Serializer::new().serialize_maps_as_objects(true);
     value
@@ -318,6 +339,8 @@ const KINDS: [(&str, ErrorKind); 8] = [
     ("KafkaJSTimeout", ErrorKind::Unavailable),
 ];
 
+const REJECT_ERROR: &str = "RejectError";
+
 const OUTCOMES: [(&str, SendOutcome); 3] = [
     ("stored", SendOutcome::Stored),
     ("failed", SendOutcome::Failed),
@@ -325,12 +348,13 @@ const OUTCOMES: [(&str, SendOutcome); 3] = [
 ];
 
 /// How the package's errors about options begin, and what this API has in their place.
-const RUST_OPTIONS: [(&str, &str); 9] = [
+const RUST_OPTIONS: [(&str, &str); 10] = [
     ("deadLetterTopic: ", "dead_letter_topic: "),
     ("groupId: ", "group: "),
     ("maxPollInterval: ", "max_poll_interval (in ms): "),
     ("maxRecords: ", "max_records: "),
     ("numPartitions: ", "partitions: "),
+    ("pullInterval: ", "pull_interval (in ms): "),
     ("replicationFactor: ", "replicas: "),
     ("topics: numPartitions: ", "topics: partitions: "),
     ("topics: replicationFactor: ", "topics: replicas: "),
@@ -346,7 +370,11 @@ pub fn error(thrown: &JsValue) -> Error {
     // Other libraries' errors have a `type` too, such as `system`.
     let kafka_code = text("type").filter(|code| !code.contains(char::is_lowercase));
     let name = text("name").unwrap_or_default();
+    let code = get(&get(thrown, "coded"), "code").as_string();
     let kind = match KINDS.iter().find(|(known, _)| *known == name) {
+        // This is not among `KINDS`, or a `send` that passes on such an error would refuse its own
+        // records.
+        _ if name == REJECT_ERROR || code.as_deref() == Some("outboxRefused") => ErrorKind::Refused,
         _ if kafka_code.is_some() => ErrorKind::Kafka,
         Some((_, kind)) => *kind,
         None => ErrorKind::Other,
@@ -357,10 +385,26 @@ pub fn error(thrown: &JsValue) -> Error {
     Error {
         kind,
         message: in_rust_terms(kind, message),
-        code: kafka_code.or_else(|| get(&get(thrown, "coded"), "code").as_string()),
+        code: kafka_code.or(code),
         is_retriable: kind == ErrorKind::Unavailable || get(thrown, "retriable").is_truthy(),
         outcomes: outcomes_of(thrown),
+        status: get(thrown, "status").as_f64().map(|status| status as u16),
+        body: body_of(thrown),
     }
+}
+
+/// The package has parsed a body that is JSON.
+fn body_of(thrown: &JsValue) -> Option<String> {
+    let body = get(thrown, "body");
+    body.as_string()
+        .or_else(|| JSON::stringify(&body).ok()?.as_string())
+}
+
+/// The error with which `send` refuses its records.
+pub fn refusal(reason: &str) -> JsValue {
+    let error = js_sys::Error::new(reason);
+    error.set_name(REJECT_ERROR);
+    error.into()
 }
 
 /// Replaces only the package's own words. The rest of a message may be the app's text.
@@ -393,15 +437,16 @@ fn outcomes_of(thrown: &JsValue) -> Vec<SendOutcome> {
 impl From<Error> for JsValue {
     fn from(error: Error) -> Self {
         let thrown = js_sys::Error::new(&error.message);
-        // A new object takes any field.
-        let set = |object: &JsValue, name: &str, value: JsValue| {
-            Reflect::set(object, &name.into(), &value).ok();
-        };
-
         if let Some((name, _)) = KINDS.iter().find(|(_, kind)| *kind == error.kind) {
             thrown.set_name(name);
         }
         set(&thrown, "retriable", error.is_retriable.into());
+        if let Some(status) = error.status {
+            set(&thrown, "status", status.into());
+        }
+        if let Some(body) = error.body() {
+            set(&thrown, "body", body.into());
+        }
 
         if let Some(code) = error.code() {
             let coded = Object::new();

@@ -11,6 +11,7 @@ mod messages;
 mod offsets;
 mod outbox;
 mod producer;
+mod rows;
 mod subscription;
 mod table;
 mod waits;
@@ -26,8 +27,8 @@ pub use messages::{Message, Messages};
 pub use offsets::{GroupOffset, PartitionOffsets};
 pub use outbox::{
     FailedRecord, Flush, Outbox, OutboxBuilder, OutboxRecord, OutboxRequest, OutboxState,
-    OutboxStates, Verdict,
+    OutboxStates, Page, PullRequest, Pulled, RequestError, Verdict,
 };
 pub use producer::{Delivery, Producer, Record};
-pub use table::{Changes, Table};
+pub use table::{Changes, RowStatus, Table};
 pub use waits::{ConsumerSelector, Wait};

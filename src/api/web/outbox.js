@@ -21,7 +21,7 @@ export class OutboxHandle {
     const { signal } = this.#stopping
     this.ready = cluster.upstream({ ...options, signal }).then((outbox) => void (this.outbox = outbox))
     cluster.closed.addEventListener('abort', () => this.#stopping.abort(cluster.closed.reason), { signal })
-    /** Resolves when `send` is called no more. */
+    /** Resolves when `send` and `pull` are called no more. */
     this.stopped = this.#untilStopped()
   }
 

@@ -2,12 +2,18 @@
 
 /** @import { Cluster } from '../../../www/sdk/index.js' */
 
-/** The table writes the bytes of a key that is not UTF-8 as these, which Rust would turn into one and the same. */
-const LONE_SURROGATE = /\p{Surrogate}/u
+/** The table writes each byte above 127 of a key that is not UTF-8 as one of these, which no Rust text can have. */
+const LONE_SURROGATES = /\p{Surrogate}/gu
+/** Rust gets U+FFFD and the byte in hex instead, so that different keys stay different. */
+const ESCAPED_BYTES = /\ufffd([89a-f][\da-f])/g
+
+/** @param {string} key */
+const escapeKey = (key) => key.replace(LONE_SURROGATES, (unit) => `\ufffd${(unit.charCodeAt(0) & 0xff).toString(16)}`)
+/** @param {string} key */
+const unescapeKey = (key) => key.replace(ESCAPED_BYTES, (_, hex) => String.fromCharCode(0xdc00 + parseInt(hex, 16)))
 
 export class TableHandle {
   #table
-  #topic
   #closed
   #track
   /**
@@ -23,7 +29,6 @@ export class TableHandle {
    */
   constructor(cluster, topic, track) {
     this.#table = cluster.kafka().table({ topic })
-    this.#topic = topic
     this.#closed = cluster.closed
     this.#track = track
     this.ready = this.#table.ready
@@ -38,6 +43,28 @@ export class TableHandle {
     return this.#track(value ? this.#table.put(key, value, { upstream }) : this.#table.delete(key, { upstream }))
   }
 
+  /**
+   * @param {string} key
+   * @param {(row: Uint8Array | undefined) => Uint8Array} change
+   */
+  update(key, change) {
+    return this.#track(this.#table.update(key, change))
+  }
+
+  /** @param {string} key */
+  status(key) {
+    this.#checkRunning()
+    return this.#table.status(key)
+  }
+
+  /**
+   * True if this stands for a row whose key is not UTF-8. A row that really has this key wins.
+   * @param {string} key
+   */
+  isBinary(key) {
+    return !this.#table.get(key) && Boolean(this.#table.get(unescapeKey(key)))
+  }
+
   /** @param {string} key */
   get(key) {
     this.#checkRunning()
@@ -48,14 +75,15 @@ export class TableHandle {
   rows() {
     this.#checkRunning()
     const { rows } = this.#table.getSnapshot()
-    const lengths = Uint32Array.from(rows.values(), (value) => value.length)
+    const named = [...rows].filter(([key]) => key.search(LONE_SURROGATES) < 0 || !rows.has(escapeKey(key)))
+    const lengths = Uint32Array.from(named, ([, value]) => value.length)
     const bytes = new Uint8Array(lengths.reduce((sum, length) => sum + length, 0))
     let at = 0
-    for (const value of rows.values()) {
+    for (const [, value] of named) {
       bytes.set(value, at)
       at += value.length
     }
-    return { keys: this.#texts(rows.keys()), lengths, bytes }
+    return { keys: named.map(([key]) => escapeKey(key)), lengths, bytes }
   }
 
   sync() {
@@ -70,7 +98,7 @@ export class TableHandle {
     /** @type {Set<string>} */
     const unread = new Set()
     const unlisten = this.#table.onChange((keys) => {
-      for (const key of keys) unread.add(key)
+      for (const key of keys) unread.add(escapeKey(key))
       wake()
     })
     this.#closed.addEventListener('abort', wake)
@@ -78,7 +106,7 @@ export class TableHandle {
     return {
       take: () => {
         this.#checkRunning()
-        const keys = this.#texts(unread)
+        const keys = [...unread]
         unread.clear()
         return keys.length > 0 ? keys : undefined
       },
@@ -99,13 +127,5 @@ export class TableHandle {
   #checkRunning() {
     this.#closed.throwIfAborted()
     if (this.#table.error) throw this.#table.error
-  }
-
-  /** @param {Iterable<string>} keys */
-  #texts(keys) {
-    const texts = [...keys]
-    const binary = texts.find((key) => LONE_SURROGATE.test(key))
-    if (binary === undefined) return texts
-    throw new Error(`The key ${JSON.stringify(binary)} of '${this.#topic}' is not UTF-8. Use read for such a topic`)
   }
 }

@@ -9,12 +9,13 @@ use std::task::{Context, Poll, ready};
 
 use futures_core::Stream;
 use js_sys::{Uint8Array, Uint32Array};
-use serde::de::{self, DeserializeOwned};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use wasm_bindgen_futures::JsFuture;
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
 
 use super::js::{self, Shared, TableHandle};
-use super::messages::decode;
+use super::rows::{decode_row, encode_row};
 use super::subscription::Subscription;
 use crate::error::{Error, ErrorKind};
 
@@ -23,8 +24,11 @@ use crate::error::{Error, ErrorKind};
 /// share the topic.
 ///
 /// A write begins when you call it, not when you await it, so writes keep the order of the calls.
-/// Dropping its future does not cancel it. When it resolves, the row is stored, and this table has
-/// it.
+/// Dropping its future does not cancel it. [`get`](Self::get) has the row at once, and loses it
+/// again if it can't be stored. When the future resolves, the row is stored.
+///
+/// With an [outbox](crate::Outbox), a table shows the server's rows with the unsent changes laid
+/// over them. `docs/browser/sync.md` has the rules.
 ///
 /// Clones are cheap and equal. The table closes when they have been dropped.
 pub struct Table<T> {
@@ -32,6 +36,18 @@ pub struct Table<T> {
     row: PhantomData<fn(T) -> T>,
 }
 js::opaque_debug!(Table<T>);
+
+/// Whether the server has a key's latest write: see [`Table::status`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum RowStatus {
+    /// The key has no change that the server lacks.
+    Synced,
+    /// The outbox has yet to deliver a change.
+    Waiting,
+    /// The outbox has given the change up, and lists it as [failed](crate::Outbox::failed).
+    Failed,
+}
 
 struct OpenTable {
     shared: Arc<Shared>,
@@ -76,7 +92,40 @@ impl<T: Serialize + DeserializeOwned> Table<T> {
         self.write(key, Some(row), true)
     }
 
-    /// Like [`put`](Self::put), but the outbox does not send it. Use it for the server's own rows.
+    /// Stores what `change` returns for the latest row, like [`put`](Self::put). No `update` of
+    /// another tab comes between, so `change` may be called again with a newer row. This fails, and
+    /// stores nothing, if the latest row does not fit `T`.
+    pub fn update<F: Fn(Option<T>) -> T + 'static>(
+        &self,
+        key: &str,
+        change: F,
+    ) -> impl Future<Output = Result<(), Error>> + use<T, F>
+    where
+        T: 'static,
+    {
+        let (topic, own_key) = (self.open.topic.clone(), key.to_owned());
+        let change = Closure::<dyn Fn(Option<Vec<u8>>) -> Result<Uint8Array, JsValue>>::new(
+            move |json: Option<Vec<u8>>| {
+                let row = json.map(|json| decode_row(&topic, &own_key, &json));
+                let json = encode_row(&topic, &own_key, &change(row.transpose()?))?;
+                Ok(Uint8Array::from(json.as_slice()))
+            },
+        );
+        let written = self.check_key(key).map(|()| {
+            let written = self.open.handle.update(key, change.as_ref());
+            // The write outlives its future, and needs the closure until it ends.
+            let ended = JsFuture::from(written.clone());
+            spawn_local(async move {
+                let _ = ended.await;
+                drop(change);
+            });
+            JsFuture::from(written)
+        });
+        self.stored(written)
+    }
+
+    /// Like [`put`](Self::put), for the server's own row. The outbox does not send it, and it stays
+    /// under an unsent change.
     pub fn put_local(
         &self,
         key: &str,
@@ -90,7 +139,7 @@ impl<T: Serialize + DeserializeOwned> Table<T> {
         self.write(key, None, true)
     }
 
-    /// Like [`delete`](Self::delete), but the outbox does not send it.
+    /// Like [`put_local`](Self::put_local), for a row that the server has deleted.
     pub fn delete_local(&self, key: &str) -> impl Future<Output = Result<(), Error>> + use<T> {
         self.write(key, None, false)
     }
@@ -100,12 +149,23 @@ impl<T: Serialize + DeserializeOwned> Table<T> {
     pub fn get(&self, key: &str) -> Result<Option<T>, Error> {
         let OpenTable { shared, handle, .. } = &*self.open;
         let json = handle.get(key).map_err(|thrown| shared.error(&thrown))?;
-        json.map(|json| self.decode(key, &json)).transpose()
+        self.check_key(key)?;
+        json.map(|json| decode_row(&self.open.topic, key, &json))
+            .transpose()
+    }
+
+    /// Whether a key has a change that the server lacks, also a deletion. Until the table has had
+    /// an outbox, all keys count as synced.
+    pub fn status(&self, key: &str) -> Result<RowStatus, Error> {
+        let OpenTable { shared, handle, .. } = &*self.open;
+        js::from_js(handle.status(key).map_err(|thrown| shared.error(&thrown))?)
     }
 
     /// Copies all rows. One that does not fit `T` has its error in its place, so it neither goes
-    /// unnoticed nor hides the others. The call itself fails if the table has stopped, or has a key
-    /// that is not UTF-8.
+    /// unnoticed nor hides the others. The call itself fails only if the table has stopped.
+    ///
+    /// A row whose key is not UTF-8 is such an error too. In its key, here and in
+    /// [`changes`](Self::changes), each byte above 127 is U+FFFD and two hex digits.
     pub fn rows(&self) -> Result<BTreeMap<String, Result<T, Error>>, Error> {
         let OpenTable { shared, handle, .. } = &*self.open;
         let packed: PackedRows =
@@ -117,13 +177,16 @@ impl<T: Serialize + DeserializeOwned> Table<T> {
         let decoded = rows.map(|(key, length)| {
             let (json, later) = rest.split_at(length as usize);
             rest = later;
-            let row = self.decode(&key, json);
+            let row = self
+                .check_key(&key)
+                .and_then(|()| decode_row(&self.open.topic, &key, json));
             (key, row)
         });
         Ok(decoded.collect())
     }
 
-    /// Returns a stream of the keys that any tab changes from now on.
+    /// Returns a stream of the keys whose row or [`status`](Self::status) changes from now on, in
+    /// any tab.
     pub fn changes(&self) -> Changes {
         Changes {
             subscription: Subscription::new(|wake| Some(self.open.handle.changes(wake))),
@@ -146,41 +209,31 @@ impl<T: Serialize + DeserializeOwned> Table<T> {
         row: Option<&T>,
         is_upstream: bool,
     ) -> impl Future<Output = Result<(), Error>> + use<T> {
-        let json = row.map(|row| self.encode(key, row)).transpose();
-        let written =
-            json.map(|json| JsFuture::from(self.open.handle.write(key, json, is_upstream)));
+        let written = self.check_key(key).and_then(|()| {
+            let json = row.map(|row| encode_row(&self.open.topic, key, row));
+            let json = json.transpose()?.as_deref().map(Uint8Array::from);
+            Ok(self.open.handle.write(key, json, is_upstream).into())
+        });
+        self.stored(written)
+    }
+
+    fn stored(
+        &self,
+        written: Result<JsFuture, Error>,
+    ) -> impl Future<Output = Result<(), Error>> + use<T> {
         let shared = Arc::clone(&self.open.shared);
         async move { shared.wait(written?).await.map(drop) }
     }
 
-    fn encode(&self, key: &str, row: &T) -> Result<Uint8Array, Error> {
-        let readable = |json: Vec<u8>| {
-            // A JavaScript table and `OutboxRecord::json` would take it for a deletion.
-            if json == b"null" {
-                return Err(de::Error::custom(
-                    "it is null. To remove a row, call delete",
-                ));
-            }
-            // serde_json writes NaN as `null`, so an unreadable row could replace a good one.
-            serde_json::from_slice::<T>(&json).map(|_| json)
-        };
-        let json = serde_json::to_vec(row)
-            .and_then(readable)
-            .map_err(|cause| {
-                let message = format!(
-                    "cannot store row '{key}' of '{}' as JSON: {cause}",
-                    self.open.topic
-                );
-                Error::new(ErrorKind::InvalidInput, message)
-            })?;
-        Ok(Uint8Array::from(json.as_slice()))
-    }
-
-    fn decode(&self, key: &str, json: &[u8]) -> Result<T, Error> {
-        decode(
-            Some(json),
-            format_args!("row '{key}' of '{}'", self.open.topic),
-        )
+    /// Fails for the text that stands for a key that is not UTF-8. A write would go to another row.
+    fn check_key(&self, key: &str) -> Result<(), Error> {
+        let OpenTable { handle, topic, .. } = &*self.open;
+        if !key.contains(char::REPLACEMENT_CHARACTER) || !handle.is_binary(key) {
+            return Ok(());
+        }
+        let message =
+            format!("the key '{key}' of '{topic}' is not UTF-8. Use read and a producer for it");
+        Err(Error::new(ErrorKind::InvalidInput, message))
     }
 }
 
@@ -207,8 +260,8 @@ impl Drop for OpenTable {
     }
 }
 
-/// A `futures::Stream` of the keys whose rows were put or deleted. Each item has all keys that have
-/// changed since the last one, each of them once, so a slow reader misses none.
+/// A `futures::Stream` of the keys whose row or status has changed. Each item has all keys that
+/// have changed since the last one, each of them once, so a slow reader misses none.
 ///
 /// If the table stops, for example because the cluster is closed, that error is the last item.
 /// The stream also ends when the table is dropped.

@@ -1,7 +1,10 @@
-//! The outbox, which delivers the records of a topic to a server. `docs/browser/outbox.md` says
-//! what it promises.
+//! The outbox, which delivers the records of a topic or the changes of tables to a server.
+//! `docs/browser/outbox.md` and `docs/browser/sync.md` say what it promises.
 
 mod builder;
+mod calls;
+mod page;
+mod pull;
 mod records;
 mod send;
 mod state;
@@ -10,21 +13,25 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use js_sys::Array;
+use js_sys::{Array, Number};
 use serde::Serialize;
 use wasm_bindgen::{JsCast, JsValue};
 
 pub use builder::OutboxBuilder;
+pub use calls::RequestError;
+pub use page::Page;
+pub use pull::{PullRequest, Pulled};
 pub use records::{FailedRecord, OutboxRecord};
 pub use send::{OutboxRequest, Verdict};
 pub use state::{OutboxState, OutboxStates};
 
 use super::js::{self, OutboxHandle, Shared};
 use crate::error::Error;
-use send::SendScope;
+use calls::CallScope;
 
 /// Delivers the records of a topic to your server, at least once, and those of one key in order.
-/// They wait through reloads and time offline.
+/// They wait through reloads and time offline. The changes of tables arrive in the order of their
+/// writes, and the outbox can [pull](OutboxBuilder::pull) the server's rows.
 ///
 /// Clones are cheap and equal. The outbox stops when they have been dropped, even if a task still
 /// reads its [`states`](Self::states) or waits for a [`flush`](Self::flush).
@@ -38,13 +45,14 @@ js::opaque_debug!(Outbox);
 struct Running {
     shared: Arc<Shared>,
     handle: OutboxHandle,
-    send_scope: SendScope,
+    scope: CallScope,
 }
 
 impl Outbox {
     /// Waits until the server has every record that was stored before, whichever tab sends. This
-    /// fails with the code `outboxRefused` while one of them is among the [`failed`](Self::failed)
-    /// ones, and with `outboxStopped` if the outbox is stopped or dropped first.
+    /// fails with [`ErrorKind::Refused`](crate::ErrorKind::Refused) while one of them is among the
+    /// [`failed`](Self::failed) ones, and with the code `outboxStopped` if the outbox is stopped or
+    /// dropped first.
     pub fn flush(&self) -> Flush {
         Flush {
             shared: Arc::clone(&self.running.shared),
@@ -63,8 +71,8 @@ impl Outbox {
         OutboxStates::new(&self.running.handle)
     }
 
-    /// Lists up to `limit` records that the outbox has given up, oldest first. On a table's topic,
-    /// a later record of the same key removes one from the list.
+    /// Lists up to `limit` records that the outbox has given up, oldest first. In a table, a later
+    /// write to the same key replaces a failed change.
     pub async fn failed(&self, limit: u32) -> Result<Vec<FailedRecord>, Error> {
         #[derive(Serialize)]
         struct Options {
@@ -78,32 +86,34 @@ impl Outbox {
         records.iter().map(FailedRecord::from_js).collect()
     }
 
-    /// Sends a failed record again. Returns false if there is no such record.
+    /// Sends a failed record again. A table's change gets the server's present row as its `base`.
+    /// Returns false if there is no such record.
     pub async fn retry(&self, id: &str) -> Result<bool, Error> {
         Ok(self.call("retry", id.into()).await?.is_truthy())
     }
 
-    /// Discards a failed record, whose row stays in the table. Returns false if there is no such
-    /// record.
+    /// Discards a failed record. A table shows the server's row again. Returns false if there is no
+    /// such record.
     pub async fn cancel(&self, id: &str) -> Result<bool, Error> {
         Ok(self.call("cancel", id.into()).await?.is_truthy())
     }
 
-    /// Ends the delays before retries in whichever tab sends, for example after a login.
+    /// Ends the delays before retries and pulls at once, in whichever tab sends, for example after
+    /// a login.
     pub fn try_now(&self) {
         self.running.handle.outbox().try_now();
     }
 
     /// Waits up to 2 s for the running requests, and lets another tab continue. The records stay
-    /// stored. Inside `send`, this returns at once, and no further request begins.
+    /// stored. Inside `send` or `pull`, this returns at once, and no further request begins.
     pub async fn stop(&self) -> Result<(), Error> {
         let Running {
             shared,
             handle,
-            send_scope,
+            scope,
         } = &*self.running;
         handle.stop();
-        if send_scope.is_entered() {
+        if scope.is_entered() {
             return Ok(());
         }
         shared.wait(handle.stopped()).await.map(drop)
@@ -148,9 +158,10 @@ struct FlushOptions {
 impl Flush {
     /// Sets the time after which the wait fails with
     /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable). The records still wait. By
-    /// default, there is no limit.
+    /// default, and with `Duration::MAX`, there is no limit.
     pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.options.timeout = Some(timeout.as_millis() as f64);
+        let ms = timeout.as_millis().max(1) as f64;
+        self.options.timeout = (ms <= Number::MAX_SAFE_INTEGER).then_some(ms);
         self
     }
 }

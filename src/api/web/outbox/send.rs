@@ -1,44 +1,61 @@
 //! The app's `send` closure: what it gets, what it returns, and how JavaScript calls it.
 
-use std::future::poll_fn;
-use std::pin::pin;
-use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::Poll;
+use std::sync::OnceLock;
 
-use js_sys::{Array, JSON, Promise};
+use js_sys::Array;
 use wasm_bindgen::prelude::*;
-use wasm_bindgen_futures::future_to_promise;
 use web_sys::{AbortSignal, Response};
 
+use super::calls::{CallScope, Callback, callback, response};
 use super::records::OutboxRecord;
-use crate::web::js::{self, Waiter};
+use crate::web::js;
 
 /// The records for one call of an outbox's `send`.
 #[derive(Debug, Clone)]
 pub struct OutboxRequest {
     records: Vec<OutboxRecord>,
-    js_records: Array,
-    signal: AbortSignal,
+    /// A test's request makes it on demand, because that takes JavaScript.
+    signal: OnceLock<AbortSignal>,
 }
 
 impl OutboxRequest {
-    /// At least one record. Those of one key are in the order in which they were stored.
+    /// Makes a request for a unit test, from [`Record`](crate::Record)s or [`OutboxRecord`]s. A
+    /// record without an `id` gets its index. Only [`signal`](Self::signal) and the error of
+    /// [`to_json`](Self::to_json) need wasm.
+    pub fn new(records: impl IntoIterator<Item = impl Into<OutboxRecord>>) -> Self {
+        let mut records = Vec::from_iter(records.into_iter().map(Into::into));
+        for (index, OutboxRecord { id, .. }) in records.iter_mut().enumerate() {
+            if id.is_empty() {
+                *id = index.to_string();
+            }
+        }
+        Self {
+            records,
+            signal: OnceLock::new(),
+        }
+    }
+
+    /// At least one record. Those of one key, and the changes of tables, are in the order in which
+    /// they were stored.
     pub fn records(&self) -> &[OutboxRecord] {
         &self.records
     }
 
-    /// The body that `JSON.stringify(records)` gives in JavaScript: an array of objects whose `key`
-    /// and `value` are texts. Return its error from `send`, so that a record that is not UTF-8
-    /// counts as failed.
+    /// The records as a JSON array, like `JSON.stringify(records)` in JavaScript: their `key`,
+    /// `value` and `base` are texts. Return its error from `send`, so that a record that is not
+    /// UTF-8 counts as failed.
     pub fn to_json(&self) -> Result<String, JsValue> {
-        JSON::stringify(&self.js_records).map(String::from)
+        if !self.records.iter().all(OutboxRecord::is_text) {
+            return Err(js::refusal(
+                "The record has bytes that are not UTF-8, which to_json would change. Encode them in send.",
+            ));
+        }
+        Ok(serde_json::to_string(&self.records).map_err(JsError::from)?)
     }
 
     /// Pass this on to `fetch`. It is aborted when the outbox stops waiting for this call.
     pub fn signal(&self) -> &AbortSignal {
-        &self.signal
+        self.signal.get_or_init(js::idle_signal)
     }
 }
 
@@ -56,6 +73,8 @@ pub enum Verdict {
     /// The response decides, by the rules in `docs/browser/outbox.md`. They also cover redirects,
     /// login pages and `Retry-After`.
     Response(Response),
+    /// The status and the body that another HTTP client has got decide, by the same rules.
+    Status(u16, String),
 }
 
 impl From<Response> for Verdict {
@@ -66,83 +85,30 @@ impl From<Response> for Verdict {
 
 impl Verdict {
     /// What a `send` in JavaScript would return.
-    fn into_js(self) -> JsValue {
-        match self {
+    fn into_js(self) -> Result<JsValue, JsValue> {
+        Ok(match self {
             Self::Delivered => true.into(),
-            Self::Refused(reason) => {
-                let error = js_sys::Error::new(&reason);
-                error.set_name("RejectError");
-                error.into()
-            }
+            Self::Refused(reason) => js::refusal(&reason),
             Self::Retry(reason) => js_sys::Error::new(&reason).into(),
             Self::Response(response) => response.into(),
-        }
-    }
-}
-
-/// Tells whether the code that runs was called by `send`.
-#[derive(Clone, Default)]
-pub(super) struct SendScope(Arc<AtomicBool>);
-
-impl SendScope {
-    pub fn is_entered(&self) -> bool {
-        self.0.load(Ordering::Relaxed)
-    }
-
-    /// Runs a call of `send` in this scope.
-    async fn enter<T>(&self, call: impl Future<Output = T>) -> T {
-        let mut call = pin!(call);
-        poll_fn(|context| {
-            self.0.store(true, Ordering::Relaxed);
-            let result = call.as_mut().poll(context);
-            self.0.store(false, Ordering::Relaxed);
-            result
+            Self::Status(status, body) => response(status, &body)?.into(),
         })
-        .await
     }
 }
 
 /// Makes the package's option `send` of a closure.
 pub(super) fn bind<V: Into<Verdict>>(
     send: impl AsyncFn(OutboxRequest) -> Result<V, JsValue> + 'static,
-    scope: SendScope,
-) -> Closure<dyn Fn(Array, JsValue) -> Promise> {
-    let send = Rc::new(send);
-    Closure::new(move |js_records: Array, context: JsValue| {
-        let send = Rc::clone(&send);
-        let scope = scope.clone();
-        future_to_promise(async move {
-            let signal: AbortSignal = js::get(&context, "signal").unchecked_into();
-            let request = OutboxRequest {
-                records: js_records
-                    .iter()
-                    .map(OutboxRecord::from_js)
-                    .collect::<Result<_, _>>()?,
-                js_records,
-                signal: signal.clone(),
-            };
-            let call = scope.enter(async { send(request).await });
-            let verdict = until_aborted(&signal, call).await?;
-            Ok(verdict.into().into_js())
-        })
-    })
-}
-
-/// Drops the call when the signal is aborted. Otherwise it could send old records after newer ones.
-async fn until_aborted<V>(
-    signal: &AbortSignal,
-    call: impl Future<Output = Result<V, JsValue>>,
-) -> Result<V, JsValue> {
-    let waiter = Waiter::default();
-    signal.add_event_listener_with_callback("abort", waiter.callback().unchecked_ref())?;
-
-    let mut call = pin!(call);
-    poll_fn(|context| {
-        if signal.aborted() {
-            return Poll::Ready(Err(signal.reason()));
-        }
-        waiter.register(context);
-        call.as_mut().poll(context)
-    })
-    .await
+    scope: CallScope,
+) -> Callback {
+    let call = async move |records: JsValue, signal: AbortSignal| {
+        let records: Array = records.unchecked_into();
+        let records = records.iter().map(OutboxRecord::from_js);
+        let request = OutboxRequest {
+            records: records.collect::<Result<_, _>>()?,
+            signal: signal.into(),
+        };
+        send(request).await?.into().into_js()
+    };
+    callback(call, scope)
 }

@@ -16,7 +16,7 @@ use crate::web::subscription::Subscription;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OutboxState {
-    /// True in the tab that sends.
+    /// True in the tab that sends, which is the one that was loaded last.
     pub is_active: bool,
     /// The records of all tabs that are still to be delivered.
     pub waiting: u64,
@@ -27,7 +27,8 @@ pub struct OutboxState {
     pub failed: u64,
     /// The records that this tab has delivered since its start.
     pub delivered: u64,
-    /// Why this tab's last request has failed, or why its outbox has stopped. A success clears it.
+    /// Why the last `send` or `pull` has failed, in whichever tab, or why this outbox has stopped.
+    /// A success clears it. Its [`status`](Error::status) tells whether a login has expired.
     pub error: Option<Error>,
     /// Until when the server has asked to wait, in milliseconds since the Unix epoch.
     pub retry_at: Option<i64>,
