@@ -7,7 +7,6 @@ const SOURCES = [
   'src/lib.rs',
   'src/api/tcp/mod.rs',
   'tests/web/guide.rs',
-  'examples/rust-trunk/src/main.rs',
   'examples/rust-trunk/tests/sync.rs',
 ]
 

@@ -7,7 +7,7 @@ import { useTodos } from './todos-app.mjs'
 
 const APP = fromRoot('dist-test/rust-todos')
 
-test('the to-do list shows its rows in all tabs, and syncs them with a server that fails and refuses', async (t) => {
+test('the to-do lists show their rows in all tabs, and sync them with a server that fails and refuses', async (t) => {
   await buildExample('todos', process.env.TABMQ_TEST_PROFILE || 'quick', APP)
   const page = await readFile(fromRoot('examples/rust-trunk/index.html'), 'utf8')
   const script = `<script type="module">import init from './todos.js'; await init()</script>`
