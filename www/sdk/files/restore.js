@@ -17,7 +17,7 @@ import {
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { entriesIn, unpackInSteps } from '../zip/index.js'
-import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
+import { Admin, KEEP, hasRows, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
@@ -45,8 +45,6 @@ const { TOPIC, GROUP } = ConfigResourceTypes
  */
 const WHILE_WRITING = {
   ...Object.fromEntries(KEEP.map(({ name, value }) => [name, value])),
-  // A running outbox can't tell yet whether the topic is compacted.
-  [TABLE_MARK]: 'true',
   'compression.type': 'producer',
   // Only the brokers' own limit applies.
   'max.message.bytes': '2147483647',
@@ -439,7 +437,9 @@ class RestoreWriter {
     const largerSegments = facts.batchBytesMax > Number(configs['segment.bytes'] ?? this.#segmentBytes) && {
       'segment.bytes': String(facts.batchBytesMax),
     }
-    const temporaryConfigs = { ...WHILE_WRITING, ...largerSegments }
+    // A running outbox can't tell yet that the topic is compacted, and would delete its rows.
+    const mark = hasRows(configs) && { [TABLE_MARK]: 'true' }
+    const temporaryConfigs = { ...WHILE_WRITING, ...mark, ...largerSegments }
     const write = () =>
       writeTopic(this.#cluster, topic, files, facts, {
         signal: this.#signal,

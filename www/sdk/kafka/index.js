@@ -2,7 +2,6 @@
 export { logLevel, ratio } from './common/index.js'
 export {
   Admin,
-  NO_COMPACTION,
   POLICY,
   RETENTIONS,
   appTopicOf,

@@ -1,16 +1,6 @@
-// The config that says how far an outbox has delivered a table's topic: `TOPIC_ID:OFFSET,OFFSET,…`, by partition.
+// The config in which 0.9.0 has noted how far it had delivered a table's topic: `TOPIC_ID:OFFSET,OFFSET,…`, by
+// partition. It is only read, for the migration.
 import { COMPACTION_LIMIT, ConfigResourceTypes } from '../base/index.js'
-
-/**
- * @param {string} topicId
- * @param {{ partition: number, offset: number }[]} ends
- */
-export function limitOf(topicId, ends) {
-  /** @type {number[]} */
-  const offsets = []
-  for (const { partition, offset } of ends) offsets[partition] = offset
-  return `${topicId}:${Array.from(offsets, (offset) => offset ?? 0)}`
-}
 
 /**
  * The topic's limit in the form of commits. It may be behind the lost ones, or name an earlier topic of this name.
@@ -26,6 +16,6 @@ export async function commitsOfLimit(admin, topic) {
   const [topicId, offsets = ''] = (described?.resources[0].configEntries[0]?.configValue ?? '').split(':')
   return offsets
     .split(',')
-    .map((offset, partition) => ({ partition, offset, metadata: JSON.stringify({ topicId }), isLimit: true }))
+    .map((offset, partition) => ({ partition, offset, metadata: JSON.stringify({ topicId }) }))
     .filter(({ offset }) => /^[1-9]\d*$/.test(offset))
 }

@@ -1,21 +1,23 @@
 // Counts the records that the server does not have yet, in every tab: those that the group's commits name, and those
 // after them in the log. To count them, a tab reads each record at most once.
-import { outboxGroupOf, watchWrites } from '../base/index.js'
+import { outboxGroupOf, retryDelay, watchWrites } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Backlog } from './backlog.js'
-import { NOTHING_COMMITTED, commitsOf, noProgress, progressOf } from './progress.js'
+import { NOTHING_COMMITTED, noProgress, progressOf } from './progress.js'
 import { isPassedOver } from './records.js'
 
-/** The pause after a count, the one after a failure, and the longest time without a count, in ms. */
+/** The pause after a count, and the one after a failure, in ms. */
 const PAUSE_MS = 50
 const RETRY_MS = 1000
+/** In case an event is lost, a count follows after this many ms. While nothing happens or waits, the time doubles. */
 const IDLE_MS = 5000
+const IDLE_MAX_MS = 300_000
 /** While a flush waits for at most this many records, counts have no pause, which a hidden tab would lengthen. */
 const FEW_RECORDS = 200
 /** After this many bytes of records to send, a count goes on in the background, and each unread offset counts. */
 const EXACT_BYTES = 16 << 20
 /** The events of the topics that can change the count. */
-const CHANGES = ['partitionProgress', 'topicCreated', 'topicDeleted']
+const CHANGES = ['partitionProgress', 'topicCreated', 'topicDeleted', 'partitionsCreated', 'configChanged']
 
 /**
  * @typedef {import('./progress.js').Progress} Progress
@@ -25,8 +27,8 @@ const CHANGES = ['partitionProgress', 'topicCreated', 'topicDeleted']
  * What the counter needs of its outbox.
  * @typedef {Object} Parts
  * @property {import('./log-reader.js').LogReader} reader
+ * @property {import('./table-check.js').TableCheck} tableCheck
  * @property {import('./failures.js').Failures} failures
- * @property {import('../kafka/admin/admin.js').Admin} admin
  * @property {string} topic
  * @property {string} deadLetterTopic
  * @property {AbortSignal} closed stands for the cluster
@@ -139,13 +141,10 @@ export class Counter {
   }
 
   /**
-   * True if the commits are past a letter's record, and past the one that supersedes it.
+   * True if the commits are past a letter's record.
    * @param {import('./letters.js').Letter} letter
    */
-  hasPassed = (letter) =>
-    [letter, letter.successor].every(
-      (place) => place?.topicId !== this.#topicId || this.isDoneTo(place.partition, place.offset + 1),
-    )
+  hasPassed = ({ topicId, partition, offset }) => topicId !== this.#topicId || this.isDoneTo(partition, offset + 1)
 
   /** Counts until the signal ends it. Resolves after the first count or estimate, also if that fails. */
   start() {
@@ -186,16 +185,20 @@ export class Counter {
     const { topic, deadLetterTopic, failures, watch, signal, counted, failed } = this.#parts
     const topics = [topic, deadLetterTopic, failures.decisions.topic]
     const unwatch = watch((event) => {
-      const isCommit = event.type === 'offsetsCommitted' && event.group === outboxGroupOf(topic)
+      // The settled letters stay until their other readers have committed.
+      const isCommit =
+        event.type === 'offsetsCommitted' && (event.group === outboxGroupOf(topic) || event.topic === deadLetterTopic)
       if (isCommit || (topics.includes(event.topic) && CHANGES.includes(event.type))) this.recountSoon()
     })
     signal.addEventListener('abort', () => this.#recountNow())
 
+    let idleCounts = 0
     while (!signal.aborted) {
       const isIdle = !this.#recountDue.signal.aborted
+      idleCounts = isIdle && this.#listeners.size === 0 ? idleCounts + 1 : 0
       this.#recountDue = new AbortController()
       this.#pause = new AbortController()
-      let idleMs = IDLE_MS
+      let idleMs = retryDelay(idleCounts, IDLE_MS, IDLE_MAX_MS)
       let listeners = [...this.#listeners]
       const uncounted = this.#uncounted
       try {
@@ -223,8 +226,9 @@ export class Counter {
    * @param {() => void} onEstimate
    */
   async #recount(isIdle, onEstimate) {
-    const { admin, reader, failures, topic, signal, counted } = this.#parts
-    const commits = await commitsOf(admin, topic)
+    const { tableCheck, reader, failures, topic, signal, counted } = this.#parts
+    const [commits] = await Promise.all([tableCheck.commits(), tableCheck.checkConfigs()])
+    signal.throwIfAborted()
     await failures.checkLetterTopic(commits)
     const { topicId, ranges } = await reader.extentOf(topic)
     // A letter is written before its commit, so in this order each record counts as waiting or as failed.

@@ -4,7 +4,7 @@
 // A record's key names a letter, and its value is like this:
 //
 //   {"version":2,"call":"…","action":"retry","topicId":"…","logId":"…"}
-//   {"version":2,"call":"…","action":"refuse","tries":1,"message":"…"}
+//   {"version":2,"call":"…","action":"refuse","tries":1,"message":"…","status":422,"body":{}}
 //
 // An action counts in the state that `STEPS` names, or if its field `after` has the `call` of the last one that
 // counted. So if two tabs decide at once, the order of the log says which one has won. Each finds its own record by the
@@ -30,6 +30,8 @@ const WRITE_MS = 1000
  * @property {'failed' | 'retrying' | 'settled'} state
  * @property {number} [tries] those of the last retry, if that has failed too
  * @property {string} [message] its error
+ * @property {number} [status]
+ * @property {unknown} [body]
  * @property {unknown} [call] that of the last decision
  * @property {string} [topicId] that of the outbox's topic at the time of a retry
  * @property {string} [logId] that of this log at the time
@@ -114,7 +116,7 @@ export class Decisions {
    * Stores a decision. Resolves with false if another one came first.
    * @param {Letter} letter
    * @param {'retry' | 'cancel' | 'accept' | 'refuse'} action
-   * @param {Pick<Outcome, 'tries' | 'message'>} [details]
+   * @param {Pick<Outcome, 'tries' | 'message' | 'status' | 'body'>} [details]
    */
   async decide({ decisionKey }, action, details) {
     const last = this.#outcomes.get(decisionKey)
@@ -165,7 +167,9 @@ export class Decisions {
         const step = STEPS[/** @type {Action} */ (action)]
         const last = this.#outcomes.get(String(key)) ?? UNDECIDED
         const hasWon = Boolean(step) && (step.from === last.state || (after !== undefined && after === last.call))
-        if (hasWon) this.#outcomes.set(String(key), { ...details, call, state: step.to })
+        // A later error replaces the letter's as a whole.
+        const noAnswer = 'message' in details && { status: undefined, body: undefined }
+        if (hasWon) this.#outcomes.set(String(key), { ...noAnswer, ...details, call, state: step.to })
         if (this.#calls.has(call)) this.#calls.set(call, hasWon)
       }
       this.next = batch.lastOffset + 1

@@ -1,11 +1,11 @@
-// The records that an outbox has given up: its dead letters, with what was decided about them, and with whether a
-// later record supersedes them. All of that is stored, so every tab reads the same.
-import { DAY_MS, KafkaJSNonRetriableError, TabmqOptionError, coded } from '../base/index.js'
-import { DeadLetters, hasRows, topicConfigs } from '../kafka/index.js'
+// The records that an outbox has given up: its dead letters, with what was decided about them. All of that is stored,
+// so every tab reads the same.
+import { DAY_MS, TabmqOptionError } from '../base/index.js'
+import { DeadLetters } from '../kafka/index.js'
 import { Decisions } from './decisions.js'
-import { deleteRead } from './deletion.js'
-import { LaterRecords } from './later-records.js'
-import { Letters, nameOf, unwrap, withOrigin } from './letters.js'
+import { Deletion } from './deletion.js'
+import { errorOf, plainError } from './errors.js'
+import { Letters, nameOf, unwrap, withDetails } from './letters.js'
 import { letterTopicsOf } from './progress.js'
 import { serial } from './serial.js'
 
@@ -35,9 +35,15 @@ export class Failures {
   #parts
   #writer
   #letters
-  #laterRecords
+  #deletion
   decisions
-  isTable = false
+
+  /**
+   * The letters whose decisions have been read. Any other may be settled.
+   * @type {WeakSet<Letter>}
+   */
+  #known = new WeakSet()
+
   /** The start of each record's id. */
   idPrefix = ''
   /** The id of the outbox's topic at the last count. */
@@ -47,7 +53,10 @@ export class Failures {
    * Set anew whenever the dead-letter topic is deleted with letters that were not settled.
    * @type {{ topicId: string } | undefined}
    */
-  lastLoss
+  #lastLoss
+
+  /** The latest read of the letters, which may find a loss. */
+  #lettersRead = Promise.resolve()
 
   /**
    * The letters that wait for the program, as of the last refresh.
@@ -66,7 +75,7 @@ export class Failures {
     this.#parts = parts
     this.#writer = new DeadLetters(parts.admin, parts.producer)
     this.#letters = new Letters(parts.reader, parts.topic, parts.deadLetterTopic)
-    this.#laterRecords = new LaterRecords(parts.reader, parts.topic)
+    this.#deletion = new Deletion({ ...parts, topic: parts.deadLetterTopic })
     this.decisions = new Decisions(parts)
   }
 
@@ -74,9 +83,10 @@ export class Failures {
     return this.#letters.all.size > 0
   }
 
-  /** The letters that are neither cancelled nor accepted, including superseded ones. */
-  get unsettled() {
-    return [...this.#letters.all.values()].filter((letter) => this.#stateOf(letter) !== 'settled')
+  /** The letters of a deleted topic are forgotten before they count as lost, so this waits for a running read. */
+  async lastLoss() {
+    await this.#lettersRead.catch(() => {})
+    return this.#lastLoss
   }
 
   /** @param {Letter} letter */
@@ -99,14 +109,12 @@ export class Failures {
   })
 
   async #read() {
-    await this.#readLetters()
-    if (!this.hasLetters) return this.#laterRecords.forget()
+    await (this.#lettersRead = this.#readLetters())
+    if (!this.hasLetters) return
+    const letters = [...this.#letters.all.values()]
     await this.decisions.refresh()
-    await this.decisions.checkRetries([...this.#letters.all.values()])
-    const open = this.unsettled.filter(({ row }) => row !== 'superseded')
-    if (open.length > 0) this.isTable = await this.#hasRows()
-    for (const letter of open) if (!this.isTable || letter.key === null) letter.row = 'current'
-    await this.#laterRecords.check(this.isTable ? open.filter(({ key }) => key !== null) : [])
+    await this.decisions.checkRetries(letters)
+    for (const letter of letters) this.#known.add(letter)
   }
 
   async #readLetters() {
@@ -128,7 +136,7 @@ export class Failures {
     await this.decisions.refresh().catch(() => {})
     const count = gone.filter((letter) => this.#stateOf(letter) !== 'settled').length
     if (count === 0) return
-    this.lastLoss = { topicId }
+    this.#lastLoss = { topicId }
     log.warn(`Topic '${deadLetterTopic}' was deleted with records that the server has not accepted`, { count })
   }
 
@@ -150,34 +158,17 @@ export class Failures {
     }
   }
 
-  /** While the topic is missing, the last answer stays. */
-  #hasRows() {
-    return topicConfigs(this.#parts.admin, this.#parts.topic).then(hasRows, (error) =>
-      error.type === 'UNKNOWN_TOPIC_OR_PARTITION' ? this.isTable : Promise.reject(error),
-    )
-  }
-
   /**
    * @param {Letter} letter
    * @param {'failed' | 'retrying'} state
    */
   #isOpen(letter, state) {
-    return letter.row !== 'unchecked' && letter.row !== 'superseded' && this.#stateOf(letter) === state
+    return this.#known.has(letter) && this.#stateOf(letter) === state
   }
 
   /** @param {Letter} letter */
   isRetrying(letter) {
     return this.#isOpen(letter, 'retrying') && this.#letters.all.get(letter.name) === letter
-  }
-
-  /**
-   * Makes those letters fail again whose retries could turn their rows back.
-   * @param {Letter[]} letters none of them is on its way
-   */
-  async refuseOutdated(letters) {
-    await this.refresh()
-    const outdated = letters.filter((letter) => letter.row !== 'current' && this.isRetrying(letter))
-    await Promise.all(outdated.map((letter) => this.decisions.decide(letter, 'refuse')))
   }
 
   /**
@@ -198,7 +189,18 @@ export class Failures {
   async add({ partition, topicId }, record, details) {
     const { retentionGuard, topic, deadLetterTopic, group } = this.#parts
     await retentionGuard.letters(deadLetterTopic, topic)
-    await this.#writer.write(deadLetterTopic, withOrigin(record, topicId), { topic, partition, group, ...details })
+    const letter = withDetails(record, topicId, plainError(details.error))
+    await this.#writer.write(deadLetterTopic, letter, { topic, partition, group, ...details })
+  }
+
+  /**
+   * Stores that the retry of a letter has failed too.
+   * @param {Letter} letter
+   * @param {{ tries: number, error: Error }} details
+   */
+  refuse(letter, { tries, error }) {
+    const { message, status, body } = plainError(error)
+    return this.decisions.decide(letter, 'refuse', { tries, message, status, body })
   }
 
   /**
@@ -219,18 +221,18 @@ export class Failures {
     return againIfDeleted(async () => {
       await this.refresh()
       const loaded = await this.load(this.failed.slice(0, limit))
-      return loaded.map(({ letter, record, tries, message }) => ({
+      return loaded.map(({ letter, record, tries, message = '', status, body }) => ({
         ...record,
         id: this.idPrefix + letter.name,
+        topic: this.#parts.topic,
         tries,
-        error: new Error(message),
+        error: errorOf({ message, status, body }),
       }))
     })
   }
 
   /**
-   * Resolves with false if there is no such failed record, also if another call has come first. The retry of an
-   * overwritten one cancels it instead.
+   * Resolves with false if there is no such failed record, also if another call has come first.
    * @param {string} id
    * @param {'retry' | 'cancel'} action
    */
@@ -238,35 +240,25 @@ export class Failures {
     await this.refresh()
     const letter = id.startsWith(this.idPrefix) && this.#letters.all.get(id.slice(this.idPrefix.length))
     if (!letter || !this.#isOpen(letter, 'failed')) return false
-    if (action === 'retry' && letter.row === 'unknown')
-      throw new KafkaJSNonRetriableError(
-        coded(
-          'outboxRowUnknown',
-          'The topic has lost record {id}, so its row may have changed since. Put the row again, or cancel the record',
-          { id },
-        ),
-      )
-    const taken = letter.row === 'overwritten' ? 'cancel' : action
-    const hasWon = await this.decisions.decide(letter, taken)
+    const hasWon = await this.decisions.decide(letter, action)
     await this.#sort()
-    return hasWon && taken === action
+    return hasWon
   }
 
   /**
    * Deletes the letters once nobody needs any of them.
-   * @param {(letter: Letter) => boolean} isCommitted true if the outbox is done with its record and with a later one
+   * @param {(letter: Letter) => boolean} isCommitted true if the outbox is done with its record
    */
   async deleteSettled(isCommitted) {
-    const { admin, deadLetterTopic, closed } = this.#parts
+    const { admin, deadLetterTopic } = this.#parts
     const { all, positions, topicId } = this.#letters
     const letters = [...all.values()]
-    const isSettled = (/** @type {Letter} */ letter) =>
-      (letter.row === 'superseded' || this.#stateOf(letter) === 'settled') && isCommitted(letter)
+    const isSettled = (/** @type {Letter} */ letter) => this.#stateOf(letter) === 'settled' && isCommitted(letter)
     const isOwn = (/** @type {Letter} */ { place }) => place.offset < (positions.get(place.partition)?.ownTo ?? 0)
     if (!letters.some(isOwn) || !letters.every(isSettled)) return
 
     const partitions = [...positions].map(([partition, { ownTo }]) => ({ partition, offset: ownTo }))
-    await deleteRead({ admin, topic: deadLetterTopic, topicId, closed }, partitions)
+    await this.#deletion.deleteTo(topicId, partitions)
     const offsets = await admin.fetchTopicOffsets(deadLetterTopic)
     if (this.decisions.next === 0 || offsets.some(({ low, high }) => low !== high)) return
 

@@ -41,17 +41,11 @@ export async function untilDelivered(parts, ended) {
  * Whether the server has the records, or why it won't get them.
  * @param {Parts} parts
  * @param {string} topicId
- * @param {Map<number, number>} ends by partition; moved past each record that takes the place of a refused one
+ * @param {Map<number, number>} ends by partition
  */
 function outcomeOf({ counter, failures }, topicId, ends) {
   /** @param {import('./letters.js').Letter} letter */
   const isEarlier = (letter) => letter.topicId !== topicId || letter.offset < (ends.get(letter.partition) ?? 0)
-
-  for (const letter of failures.unsettled) {
-    const { successor } = letter
-    if (successor?.topicId !== topicId || !isEarlier(letter)) continue
-    ends.set(successor.partition, Math.max(ends.get(successor.partition) ?? 0, successor.offset + 1))
-  }
 
   const failed = failures.failed.find(isEarlier)
   if (failed) return refused(failures.idPrefix + failed.name)

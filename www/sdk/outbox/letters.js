@@ -18,8 +18,6 @@ const utf8 = new TextEncoder()
  * @property {string} timestamp
  * @property {string | null} key
  * @property {{ partition: number, offset: number }} place in the dead-letter topic
- * @property {'unchecked' | 'current' | 'superseded' | 'overwritten' | 'unknown'} row see later-records.js
- * @property {{ topicId: string, partition: number, offset: number } | undefined} [successor] what supersedes it
  * @property {number} size in memory, in bytes
  */
 
@@ -31,14 +29,20 @@ const utf8 = new TextEncoder()
 export const nameOf = (topic, partition, { offset, timestamp }) => [topic, partition, offset, timestamp].join('.')
 
 /**
- * Adds the headers that tell a record from all others. The dead-letter topic may replace its timestamp.
+ * Adds the server's answer, and the headers that tell a record from all others. The dead-letter topic may replace its
+ * timestamp.
  * @param {KafkaMessage} record
  * @param {string} topicId
+ * @param {{ status?: number, body?: unknown }} answer
  */
-export function withOrigin(record, topicId) {
+export function withDetails(record, topicId, { status, body }) {
   const headers = { ...record.headers }
-  headers[`${PREFIX}topic.id`] = new Value(utf8.encode(topicId))
-  headers[`${PREFIX}timestamp`] = new Value(utf8.encode(record.timestamp))
+  const details = { 'topic.id': topicId, timestamp: record.timestamp, status, body: JSON.stringify(body) }
+  for (const [name, detail] of Object.entries(details)) {
+    // The record may be a copy of an earlier letter.
+    if (detail === undefined) delete headers[PREFIX + name]
+    else headers[PREFIX + name] = new Value(utf8.encode(String(detail)))
+  }
   return { ...record, headers }
 }
 
@@ -59,6 +63,21 @@ export function unwrap({ offset, timestamp }, message) {
     record: { ...message, headers, offset: String(offset), timestamp },
     tries: Number(detailOf(message, 'delivery.count')),
     message: detailOf(message, 'message'),
+    status: Number(detailOf(message, 'status')) || undefined,
+    body: parsed(detailOf(message, 'body')),
+  }
+}
+
+/**
+ * Any producer can write a letter, so a header may be damaged.
+ * @param {string | undefined} json
+ * @returns {unknown}
+ */
+function parsed(json = '') {
+  try {
+    return JSON.parse(json)
+  } catch {
+    return undefined
   }
 }
 
@@ -138,7 +157,6 @@ export class Letters {
       timestamp,
       key: keyOf(message),
       place: { partition: letterPartition, offset: Number(message.offset) },
-      row: 'unchecked',
       size: sizeOf(message),
     })
     return true

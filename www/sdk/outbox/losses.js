@@ -53,8 +53,8 @@ export class Losses {
       const committed = commits.get(partition)
       const progress = committed && progressOf(committed, { topic, topicId })
       lostTo.set(partition, progress?.lostTo ?? 0)
-      if (progress && !committed.isLimit) continue
-      const upTo = Math.max(Number(offset), progress?.upTo ?? 0)
+      if (progress) continue
+      const upTo = Number(offset)
       partitions.push({ partition, ...commitOf({ ...noProgress(), upTo }, topicId, deadLetterTopic) })
     }
     this.told = { topicId, lostTo }
@@ -77,7 +77,8 @@ export class Losses {
     const before = told.topicId === topicId ? told.lostTo : new Map()
     const lostTo = new Map(before)
     // The letters of a topic that was deleted too, as by a reset, are no loss of the new one.
-    const letters = failures.lastLoss?.topicId === topicId ? failures.lastLoss : told.letters
+    const lastLoss = await failures.lastLoss()
+    const letters = lastLoss?.topicId === topicId ? lastLoss : told.letters
     let isNew = letters !== told.letters
 
     for (const { partition } of ranges) {

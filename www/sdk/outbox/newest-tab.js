@@ -23,7 +23,8 @@ export function newestTab() {
     async assign({ members, topics }) {
       const ranks = members.map(({ memberId, memberMetadata }) => {
         const [loadedAt, call] = AssignerProtocol.MemberMetadata.decode(memberMetadata).userData.text().split(' ')
-        return { memberId, loadedAt: Number(loadedAt), call: Number(call) }
+        // An older tabmq tells no rank, and comes last.
+        return { memberId, loadedAt: Number(loadedAt) || 0, call: Number(call) || 0 }
       })
       const [newest] = ranks.sort((a, b) => b.loadedAt - a.loadedAt || b.call - a.call)
       const allPartitions = Object.fromEntries(

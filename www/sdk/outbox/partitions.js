@@ -4,7 +4,7 @@ import { KafkaJSTimeout } from '../base/index.js'
 import { sleep, within } from '../platform/index.js'
 import { topicIdOf } from '../kafka/index.js'
 import { MemoryBudget } from './memory.js'
-import { NOTHING_COMMITTED, commitsOf, noProgress, progressOf } from './progress.js'
+import { NOTHING_COMMITTED, noProgress, progressOf } from './progress.js'
 import { isPassedOver } from './records.js'
 import { Undelivered } from './undelivered.js'
 
@@ -28,6 +28,7 @@ const EARLIEST = '-2'
  * @property {import('../kafka/admin/admin.js').Admin} admin
  * @property {import('../kafka/consumer/consumer.js').Consumer} consumer
  * @property {import('./retention-guard.js').RetentionGuard} keeping
+ * @property {import('./table-check.js').TableCheck} tableCheck
  * @property {import('./cleaner.js').Cleaner} cleaner
  * @property {import('./failures.js').Failures} failures
  * @property {import('./hold.js').Hold} hold
@@ -150,7 +151,7 @@ export class Partitions {
     const { topic } = this.#parts
     return this.#retryUntilStopped(async () => {
       const topicId = await this.#parts.keeping.records(topic)
-      const commits = await commitsOf(this.#parts.admin, topic)
+      const commits = await this.#parts.tableCheck.commits()
       await this.#parts.failures.checkLetterTopic(commits)
       await this.#parts.failures.refresh()
       this.#parts.hold.restore([...commits.values()].map((one) => progressOf(one, { topic, topicId })?.hold))
@@ -226,10 +227,11 @@ export class Partitions {
   /**
    * Resolves with true if the brokers still have a partition's records that are in memory. Otherwise, and if they don't
    * tell, it is read anew. Events can't replace the question, because they may arrive after a deletion has resolved.
+   * If the topic has become a table's, the outbox's signal is aborted by then.
    * @param {Undelivered} undelivered
    */
   async confirm(undelivered) {
-    const { admin, topic, watch, signal } = this.#parts
+    const { admin, tableCheck, topic, watch, signal } = this.#parts
     const { partition } = undelivered
     // A reset holds requests back, so it can lie between the two answers. One that replaces the topic shows in the id,
     // which therefore comes last. One that only empties it says so before the brokers answer again.
@@ -237,7 +239,10 @@ export class Partitions {
       (event) => event.type === 'topicEmptied' && event.topic === topic && this.#reopen(undelivered),
     )
     const ask = async () => {
-      const [{ offset }] = await admin.listOffsets({ topic, partitions: [partition], at: 'logStart' })
+      const [[{ offset }]] = await Promise.all([
+        admin.listOffsets({ topic, partitions: [partition], at: 'logStart' }),
+        tableCheck.checkConfigs(),
+      ])
       if (undelivered.firstQueued < Number(offset)) this.#reopen(undelivered)
       else await this.#isCurrent(undelivered)
     }

@@ -47,7 +47,8 @@ export const noProgress = () => ({ upTo: 0, tries: new Map(), hold: null })
 const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0
 
 /** @param {{ metadata?: string | null }} commit */
-export const isTableCommit = ({ metadata }) => metadata === TABLE_COMMIT
+export const isTableCommit = ({ metadata = null }) =>
+  parseCommitMetadata(metadata, Infinity, '').version === TABLE_VERSION
 
 /**
  * Throws if the metadata has an unknown version.

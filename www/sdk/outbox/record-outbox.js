@@ -13,10 +13,10 @@ import { LogReader } from './log-reader.js'
 import { Losses } from './losses.js'
 import { RetentionGuard, againWhileMissing } from './retention-guard.js'
 import { Partitions } from './partitions.js'
-import { commitsOf } from './progress.js'
 import { queueResends } from './resends.js'
 import { Sender } from './sender.js'
 import { serial } from './serial.js'
+import { TableCheck } from './table-check.js'
 
 /** @import { Engine, Host } from './upstream.js' */
 
@@ -34,6 +34,7 @@ export class RecordOutbox {
   #partitions
   #sender
   #hold
+  #tableCheck
 
   /** @param {Host} host */
   constructor(host) {
@@ -42,7 +43,8 @@ export class RecordOutbox {
     const group = outboxGroupOf(topic)
     const reader = (this.#reader = new LogReader(kafka, admin))
     const hold = (this.#hold = new Hold(() => this.#holdChanged(), signal))
-    const common = { admin, reader, topic, deadLetterTopic, closed, watch, signal, log, hold }
+    const tableCheck = (this.#tableCheck = new TableCheck(host))
+    const common = { admin, reader, tableCheck, topic, deadLetterTopic, closed, watch, signal, log, hold }
 
     this.#producer = kafka.producer()
     this.#consumer = kafka.consumer({ groupId: group, partitionAssigners: [host.assigner] })
@@ -87,18 +89,20 @@ export class RecordOutbox {
   }
 
   async start() {
-    const { options, admin, signal, publish, showError, crash } = this.#host
+    const { options, signal, publish, report, crash } = this.#host
     const { topic, deadLetterTopic } = options
     const { events } = this.#consumer
     await againWhileMissing(async () => {
       // Reading the commits fails if a newer tabmq has written them, so it comes before any change.
-      const commits = await commitsOf(admin, topic)
+      const commits = await this.#tableCheck.commits()
       await this.#failures.checkLetterTopic(commits)
       const topicId = await this.#retentionGuard.records(topic)
       // The lack of commits ends the retries of a deleted topic (decisions.js), and the next step makes some.
       if (commits.size === 0) await this.#failures.refresh()
+      signal.throwIfAborted()
       await this.#losses.begin(topicId, commits)
     })
+    signal.throwIfAborted()
     // The dead-letter topic is created before its first record, so that people can watch it.
     await this.#retentionGuard.letters(deadLetterTopic, topic)
 
@@ -108,7 +112,9 @@ export class RecordOutbox {
       publish({ isActive: partitions.length > 0 })
     })
     this.#consumer.on(events.REBALANCING, () => this.#partitions.ready.clear())
-    this.#consumer.on(events.CRASH, ({ payload: { error, restart } }) => (restart ? showError : crash)(error))
+    this.#consumer.on(events.CRASH, ({ payload: { error, restart } }) =>
+      restart ? report('The consumer starts again', error) : crash(error),
+    )
     await this.#consumer.subscribe({ topic, fromBeginning: true })
     if (signal.aborted) return
 

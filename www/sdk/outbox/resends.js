@@ -1,5 +1,5 @@
 // Puts the dead letters that are to be retried into the queues of their keys, in the tab that sends. They are not
-// written to the topic again, where they would turn a table's row back.
+// written to the topic again, where they would get another id.
 
 /** The most dead letters of a partition in memory, and the size from which no more are added. */
 const COUNT_MAX = 200
@@ -11,13 +11,11 @@ const BYTES_MAX = 1 << 20
  */
 export async function queueResends(failures, partitions) {
   for (const undelivered of [...partitions.ready]) {
-    /** @param {import('./letters.js').Letter} letter */
-    const isDue = ({ partition, offset, key, row }) =>
-      failures.isTable && key !== null && row === 'current'
-        ? // After a tab has ended before its commit, earlier records of the key are sent again, and must go first.
-          partition === undelivered.partition && undelivered.hasRead(offset)
-        : // A topic that was created again may have fewer partitions.
-          undelivered.partition === (partitions.isAssigned(partition) ? partition : 0)
+    /**
+     * A topic that was created again may have fewer partitions.
+     * @param {import('./letters.js').Letter} letter
+     */
+    const isDue = ({ partition }) => undelivered.partition === (partitions.isAssigned(partition) ? partition : 0)
 
     const queued = undelivered.letters
     let bytes = queued.reduce((sum, { size }) => sum + size, 0)

@@ -1,16 +1,7 @@
-// Keeps the records of the outbox from expiring and from being compacted, and its dead letters from expiring, also in a
-// topic that was deleted and created again.
-import { COMPACTION_LIMIT, ConfigResourceTypes } from '../base/index.js'
-import {
-  KEEP,
-  NO_COMPACTION,
-  POLICY,
-  askUntil,
-  ownConfigs,
-  replicationFactorOf,
-  topicIdOf,
-  unlessUnknown,
-} from '../kafka/index.js'
+// Keeps the records of the outbox and its dead letters from expiring, also in a topic that was deleted and created
+// again.
+import { ConfigResourceTypes } from '../base/index.js'
+import { KEEP, POLICY, askUntil, ownConfigs, replicationFactorOf, topicIdOf, unlessUnknown } from '../kafka/index.js'
 
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
 
@@ -51,8 +42,8 @@ export class RetentionGuard {
     return this.#keep(
       topic,
       // Only a creation names the policy, because a table may make the topic compacted at any moment.
-      async () => ({ topic, configEntries: [...KEEP, NO_COMPACTION] }),
-      (own) => (own[COMPACTION_LIMIT] ? NO_RETENTION : [...NO_RETENTION, NO_COMPACTION]),
+      async () => ({ topic, configEntries: KEEP }),
+      (own) => NO_RETENTION.filter(({ name, value }) => own[name] !== value),
     )
   }
 

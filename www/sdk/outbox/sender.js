@@ -141,7 +141,7 @@ export class Sender {
     const { failures, options, hold, signal, counted, showError, crash } = this.#parts
     const records = shares.flatMap((share) => share.records)
     const letters = records.flatMap((record) => undelivered.letterOf(record) ?? [])
-    const check = () => (letters.length > 0 ? this.#mayResend(undelivered, shares, letters) : confirmed)
+    const check = () => (letters.length > 0 ? this.#mayResend(undelivered, shares) : confirmed)
     // Otherwise the records are due again, if they still exist.
     const maySend = await asking(check, signal).catch(() => false)
     if (!maySend || signal.aborted || hold.current || this.#isSliceUsedUp()) return
@@ -188,17 +188,15 @@ export class Sender {
   }
 
   /**
-   * The last check before a dead letter is sent again. Its key is busy, so no later record of it is sent meanwhile, and
-   * the check finds any that was sent before. Resolves with false if the request must be put together anew.
+   * The last check before a dead letter is sent again. Resolves with false if the request must be put together anew.
    * @param {Undelivered} undelivered
    * @param {Share[]} shares
-   * @param {import('./letters.js').Letter[]} letters
    */
-  async #mayResend(undelivered, shares, letters) {
+  async #mayResend(undelivered, shares) {
     const { failures, partitions } = this.#parts
-    if (!(await this.#succeeds(failures.refuseOutdated(letters)))) return void this.#pause(undelivered, shares)
+    if (!(await this.#succeeds(failures.refresh()))) return void this.#pause(undelivered, shares)
     const hasWithdrawn = shares.map(({ keyQueue }) =>
-      undelivered.withdraw(keyQueue, (one) => one.row !== 'current' || !failures.isRetrying(one)),
+      undelivered.withdraw(keyQueue, (one) => !failures.isRetrying(one)),
     )
     // Any other records of the request may have been deleted meanwhile.
     return !hasWithdrawn.includes(true) && partitions.confirm(undelivered)
@@ -266,7 +264,7 @@ export class Sender {
     if (!(await partitions.confirm(undelivered))) return false
     const letter = undelivered.letterOf(record)
     const storing = letter
-      ? failures.decisions.decide(letter, 'refuse', { tries, message: error.message })
+      ? failures.refuse(letter, { tries, error })
       : failures.add(undelivered, record, { tries, error })
     if (!(await this.#succeeds(storing))) return true
     log.warn(`A record is a dead letter now: ${error.message}`, details)
@@ -300,6 +298,7 @@ export class Sender {
       ...copyOf(record),
       id:
         this.#parts.failures.idPrefix + nameOf(topic, (undelivered.letterOf(record) ?? undelivered).partition, record),
+      topic,
       tries: undelivered.triesOf(record),
     }))
     try {

@@ -4,7 +4,7 @@
  * `tryNow` also ends a Retry-After. `return`: the user is back. `flush`: a flush has begun. `poll`: a visible tab wants
  * fresh rows.
  * @typedef {'tryNow' | 'return' | 'flush' | 'poll'} WakeReason
- * @typedef {{ wake: WakeReason } | { error: import('./errors.js').PlainError | null } | { asksForError: true }} Message
+ * @typedef {{ wake: WakeReason } | import('./shared-error.js').Message} Message
  */
 
 /** Node and workers have no document, and count as visible. */

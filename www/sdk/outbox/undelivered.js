@@ -254,14 +254,6 @@ export class Undelivered {
   }
 
   /**
-   * True if the records up to this offset are done or in their queues.
-   * @param {number} offset
-   */
-  hasRead(offset) {
-    return offset < (this.#unread[0] ?? this.upTo)
-  }
-
-  /**
    * Puts a record into the queue of its key. Returns false if it is there already, or was accepted.
    * @param {KafkaMessage} message
    */

@@ -5,11 +5,12 @@ import { Store } from '../delivery/index.js'
 import { hasRows, openReplicas, topicConfigs, unlessUnknown } from '../kafka/index.js'
 import { asking, closingForMany, isPersisted, persist } from '../platform/index.js'
 import { answerDevtools } from './devtools-channel.js'
-import { errorOf, late, plainError, stopped } from './errors.js'
+import { late, stopped } from './errors.js'
 import { newestTab } from './newest-tab.js'
 import { checkOptions } from './options.js'
 import { RecordOutbox } from './record-outbox.js'
 import { serial } from './serial.js'
+import { SharedError } from './shared-error.js'
 import { TableOutbox } from './tables/index.js'
 import { connectTabs, isVisible, onReturn } from './tabs.js'
 import { after } from './timer.js'
@@ -33,7 +34,8 @@ const LIST = { limit: whole(0, Number.MAX_SAFE_INTEGER) }
  */
 
 /**
- * What an engine gets. Once its signal is aborted, it can change the counts, but not `isActive` or `error`.
+ * What an engine gets. Once its signal is aborted, it can't change `isActive` or `error`, and once it is replaced, only
+ * `count` has an effect.
  * @typedef {object} Host
  * @property {import('./options.js').Options} options
  * @property {import('../kafka/kafka.js').Kafka} kafka
@@ -54,7 +56,16 @@ const LIST = { limit: whole(0, Number.MAX_SAFE_INTEGER) }
  * @property {() => void} foundTable replaces an engine for records, whose topic has turned out to be a table's
  */
 
-/** @typedef {{ engine: Engine, ending: AbortController, started: Promise<void> }} Running */
+/**
+ * An engine. `abandon` and `stop` also reach the one that it replaces, which may still be stopping.
+ * @typedef {object} Running
+ * @property {Engine} engine
+ * @property {boolean} isForTables
+ * @property {AbortController} ending
+ * @property {Promise<void>} started
+ * @property {() => void} abandon
+ * @property {() => Promise<void>} stop
+ */
 
 /** @implements {Api} */
 export class Upstream {
@@ -70,6 +81,11 @@ export class Upstream {
   #running
   /** @type {ReturnType<typeof connectTabs>} */
   #tellOtherTabs = () => {}
+  #error = new SharedError(
+    (message) => this.#tellOtherTabs(message),
+    (error) => this.#publish({ error }),
+  )
+  #hasStarted = false
   #store = new Store(
     /** @type {State} */ ({
       isActive: false,
@@ -104,7 +120,7 @@ export class Upstream {
     // The running requests end too, because another tab sends their records and the later ones.
     const close = () => {
       this.#end(cluster.closed.reason)
-      this.#running?.engine.abandon()
+      this.#running?.abandon()
     }
     cluster.closed.addEventListener('abort', close, { signal: this.#stopping.signal })
   }
@@ -119,6 +135,7 @@ export class Upstream {
     this.#stopping.signal.addEventListener('abort', () => signal?.removeEventListener('abort', stop))
     try {
       await asking(() => this.#start(), signal)
+      this.#hasStarted = true
       return this
     } catch (error) {
       await this.stop()
@@ -137,12 +154,11 @@ export class Upstream {
     this.#clusterId = clusterId
 
     const replicas = openReplicas(this.#cluster.closed)
-    const isTable = isForTables || (configs && hasRows(configs)) || replicas.of(topic).length > 0
-    this.#run(isTable ? TableOutbox : RecordOutbox)
+    this.#run(isForTables || (configs !== undefined && hasRows(configs)) || replicas.of(topic).length > 0)
     replicas.watch((opened) => opened.topic === topic && this.#foundTable(), signal)
 
     this.#tellOtherTabs = connectTabs({ clusterId, topics }, (message) => this.#heard(message), signal)
-    this.#tellOtherTabs({ asksForError: true })
+    this.#error.ask()
     onReturn(() => this.#wakeAll('return'), signal)
     const waiting = (/** @type {number} */ limit) => this.#ask((engine) => engine.waiting(limit))
     answerDevtools(this, { clusterId, waiting, stopped: signal, closed: this.#cluster.closed })
@@ -153,31 +169,41 @@ export class Upstream {
 
     // Not awaited: the browser may ask the user, who need not answer.
     if (this.#options.persist) this.#updatePersisted(persist)
-    await Promise.all([this.#checkPersisted(), this.#ask(async () => {})])
+    await this.#checkPersisted()
+    await this.#ask(async () => {})
   }
 
   /**
    * Starts an engine, after the present one has stopped.
-   * @param {new (host: Host) => Engine} Kind
+   * @param {boolean} isForTables
    */
-  #run(Kind) {
+  #run(isForTables) {
     const last = this.#running
     const ending = closingForMany()
-    const engine = new Kind(this.#hostOf(ending.signal))
-    const start = async () => {
-      last?.ending.abort()
-      await last?.engine.stop()
+    const engine = new (isForTables ? TableOutbox : RecordOutbox)(this.#hostOf(ending))
+    last?.ending.abort()
+    const lastStopped = last?.stop()
+    const started = Promise.resolve(lastStopped).then(() => {
       ending.signal.throwIfAborted()
-      await engine.start()
+      return engine.start()
+    })
+    // Until `start` has resolved, it rejects with the error.
+    started.catch((error) => this.#hasStarted && !ending.signal.aborted && this.#crash(error))
+
+    /** @type {Promise<void> | undefined} */
+    let stopping
+    const stop = () => (stopping ??= Promise.all([lastStopped, engine.stop()]).then(() => {}))
+    const abandon = () => {
+      last?.abandon()
+      engine.abandon()
     }
-    this.#running = { engine, ending, started: start() }
+    this.#running = { engine, isForTables, ending, started, abandon, stop }
   }
 
   #foundTable() {
-    if (this.#stopping.signal.aborted || !(this.#running?.engine instanceof RecordOutbox)) return
-    this.#running.started.catch(() => {})
-    this.#run(TableOutbox)
-    this.#running.started.catch((error) => this.#crash(error))
+    if (this.#stopping.signal.aborted || this.#running?.isForTables) return
+    this.#run(true)
+    this.#publish({ isActive: false })
   }
 
   /**
@@ -202,10 +228,11 @@ export class Upstream {
   }
 
   /**
-   * @param {AbortSignal} signal
+   * @param {AbortController} ending
    * @returns {Host}
    */
-  #hostOf(signal) {
+  #hostOf(ending) {
+    const { signal } = ending
     return {
       ...this.#cluster,
       options: this.#options,
@@ -216,9 +243,12 @@ export class Upstream {
       clusterId: this.#clusterId,
       signal,
       state: this.getSnapshot,
-      publish: (changes, isNews) => this.#publish(signal.aborted ? { ...changes, isActive: false } : changes, isNews),
+      publish: (changes, isNews) => {
+        if (!signal.aborted) this.#publish(changes, isNews)
+        else if (this.#running?.ending === ending) this.#publish({ ...changes, isActive: false }, isNews)
+      },
       count: (count, records) => this.#store.set({ [count]: this.getSnapshot()[count] + records }),
-      showError: (error) => signal.aborted || this.#showError(error),
+      showError: (error) => signal.aborted || this.#error.set(error),
       report: (what, error) => signal.aborted || this.#report(what, error),
       crash: (error) => signal.aborted || this.#crash(error),
       wakeSender: () => this.#wakeAll('flush'),
@@ -232,18 +262,6 @@ export class Upstream {
     if (!isNews && Object.entries(changes).every(([name, value]) => value === Reflect.get(published, name))) return
     this.#store.set(changes)
     this.#checkPersisted()
-  }
-
-  /** @param {UpstreamError | null} error */
-  #showError(error) {
-    if (error === this.getSnapshot().error) return
-    this.#store.set({ error })
-    this.#shareError()
-  }
-
-  #shareError() {
-    const { error } = this.getSnapshot()
-    this.#tellOtherTabs({ error: error && plainError(error) })
   }
 
   #checkPersisted = serial(() => this.#updatePersisted(isPersisted))
@@ -260,7 +278,7 @@ export class Upstream {
   #report(what, error) {
     if (!(error instanceof NewerStateError || error instanceof TabmqOptionError))
       return this.#log.info(`${what}: ${error.message}`, { error })
-    this.#running?.engine.abandon()
+    this.#running?.abandon()
     this.#crash(error)
   }
 
@@ -290,8 +308,7 @@ export class Upstream {
   #heard(message) {
     if (this.#stopping.signal.aborted) return
     if ('wake' in message) this.#running?.engine.wake(message.wake)
-    else if ('error' in message) this.#publish({ error: message.error && errorOf(message.error) })
-    else if (this.getSnapshot().isActive && this.getSnapshot().error) this.#shareError()
+    else this.#error.heard(message)
   }
 
   /** @type {Api['flush']} */
@@ -333,13 +350,13 @@ export class Upstream {
   #end(cause) {
     this.#stopping.abort(stopped(this.topics.join(', '), cause))
     this.#running?.ending.abort(this.#stopping.signal.reason)
-    this.#store.set({ isActive: false })
+    this.#publish({ isActive: false })
   }
 
   /** Waits briefly for the running calls of `send`, and lets another tab continue. */
   async stop() {
     this.#end()
-    await this.#running?.engine.stop()
+    await this.#running?.stop()
     // If the cluster is closed, the admin is closed already.
     await this.#admin.disconnect().catch(() => {})
   }

@@ -155,7 +155,6 @@ export default {
   'error.outboxLate': 'The server did not have all records of {topic} within {ms} ms.',
   'error.outboxStopped': 'The outbox of {topic} has stopped.',
   'error.outboxTopicDeleted': 'Records of topic {topic} were deleted, which the server may lack.',
-  'error.outboxRowUnknown': 'The row of record {id} may have changed since. Put the row again, or cancel the record.',
   'error.clientClosed': 'The client is closed. Start a new one.',
   'error.closedFirst': 'The client was closed before it had finished.',
   'error.ended': 'The connection to the cluster has ended: {cause}',

@@ -145,7 +145,6 @@ export default {
   'error.outboxLate': '{ms}ms 안에 {topic}의 레코드가 모두 서버에 전달되지 않았습니다.',
   'error.outboxStopped': '{topic}의 아웃박스가 중지되었습니다.',
   'error.outboxTopicDeleted': '{topic} 토픽의 레코드가 삭제되어 서버에 없을 수 있습니다.',
-  'error.outboxRowUnknown': '레코드({id})의 행이 그사이 바뀌었을 수 있습니다. 행을 다시 쓰거나 레코드를 취소하세요.',
   'error.clientClosed': '클라이언트가 닫혔습니다. 새로 시작하세요.',
   'error.closedFirst': '일을 마치기 전에 클라이언트가 닫혔습니다.',
   'error.ended': '클러스터와의 연결이 끝났습니다. {cause}',

@@ -1,5 +1,5 @@
 // Brings topics into the form that a program wants: creates those that are missing, and changes others where Kafka can.
-import { COMPACTION_LIMIT, TabmqOptionError, isDenial } from '../../base/index.js'
+import { TabmqOptionError, isDenial } from '../../base/index.js'
 import { growthRefusal, sparingOutbox } from './topic-roles.js'
 
 /** Kafka's number for topics among resources. */
@@ -149,7 +149,7 @@ async function configure(admin, topics, validateOnly = false) {
     spec: { topic, configEntries = [] },
     allowed,
   } of specs)
-    for (const { name } of configEntries.filter((entry) => !allowed.includes(entry) && entry.name !== COMPACTION_LIMIT))
+    for (const { name } of configEntries.filter((entry) => !allowed.includes(entry)))
       admin
         .logger()
         .warn(

@@ -7,7 +7,6 @@ export { ownConfigs } from './own-configs.js'
 export { replicationFactorOf } from './replication.js'
 export { topicIdOf } from './topic-id.js'
 export {
-  NO_COMPACTION,
   POLICY,
   RETENTIONS,
   appTopicOf,

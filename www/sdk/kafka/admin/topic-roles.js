@@ -2,7 +2,6 @@
 import {
   BROKERS_TOPICS,
   CHANGES_TOPIC,
-  COMPACTION_LIMIT,
   ConfigResourceTypes,
   JOURNAL_TOPIC,
   SCHEMAS_TOPIC,
@@ -21,8 +20,6 @@ import { topicIdOf } from './topic-id.js'
 const { TOPIC } = ConfigResourceTypes
 export const POLICY = 'cleanup.policy'
 export const RETENTIONS = ['retention.ms', 'retention.bytes']
-/** A limit that names no topic's id allows no compaction. The outbox's cleaner raises it. */
-export const NO_COMPACTION = { name: COMPACTION_LIMIT, value: '-:0' }
 
 /**
  * Throws unless a table or an outbox may change a topic of this name.
@@ -39,10 +36,11 @@ export function appTopicOf(name, option = 'topic') {
  * The configs that are in effect for a topic.
  * @param {Admin} admin
  * @param {string} name
+ * @param {string[]} [configNames] default: all
  * @returns {Promise<Configs>}
  */
-export async function topicConfigs(admin, name) {
-  const { resources } = await admin.describeConfigs({ resources: [{ type: TOPIC, name }] })
+export async function topicConfigs(admin, name, configNames) {
+  const { resources } = await admin.describeConfigs({ resources: [{ type: TOPIC, name, configNames }] })
   return Object.fromEntries(resources[0].configEntries.map(({ configName, configValue }) => [configName, configValue]))
 }
 
@@ -56,14 +54,11 @@ export const isCompacted = (configs) => Boolean(configs[POLICY]?.includes('compa
 export const hasRows = (configs) => isCompacted(configs) || configs[TABLE_MARK] === 'true'
 
 /**
- * An outbox marks its topic with a compaction limit. One of 0.8.0 or earlier did not, but it turned retention off, and
- * left commits or a dead-letter topic that takes any timestamp.
+ * An outbox turns its topic's retention off, and leaves commits or a dead-letter topic that takes any timestamp.
  * @param {Admin} admin
  * @param {string} topic
- * @param {Configs} configs
  */
-async function isOutboxTopic(admin, topic, configs) {
-  if (COMPACTION_LIMIT in configs) return true
+async function isOutboxTopic(admin, topic) {
   const own = await ownConfigs(admin, TOPIC, topic)
   if (RETENTIONS.some((name) => own[name] !== '-1')) return false
 
@@ -74,25 +69,21 @@ async function isOutboxTopic(admin, topic, configs) {
 
 /**
  * The configs of a spec that an existing topic may get. An outbox's topic gets no retention, which would let its unsent
- * records go. It stays compacted, or the outbox would delete a table's rows, and keeps its compaction limit.
+ * records go. It stays compacted, or the next outbox might take a table's rows for records, and delete them.
  * @param {Admin} admin
  * @param {import('../../index.js').TopicSpec} spec
  */
 export async function sparingOutbox(admin, { topic, configEntries = [] }) {
-  const isRetention = (/** @type {typeof NO_COMPACTION} */ { name, value }) =>
+  const isRetention = (/** @type {{ name: string, value: string }} */ { name, value }) =>
     RETENTIONS.includes(name) && String(value) !== '-1'
-  if (!configEntries.some((entry) => isRetention(entry) || [POLICY, COMPACTION_LIMIT].includes(entry.name)))
-    return configEntries
+  if (!configEntries.some((entry) => isRetention(entry) || entry.name === POLICY)) return configEntries
 
   try {
+    if (!(await isOutboxTopic(admin, topic))) return configEntries
     const configs = await topicConfigs(admin, topic)
-    if (!(await isOutboxTopic(admin, topic, configs))) return configEntries
-    const harmless = configEntries.filter((entry) =>
-      entry.name === POLICY
-        ? !isCompacted(configs) || isCompacted({ [POLICY]: entry.value })
-        : !isRetention(entry) && entry.name !== COMPACTION_LIMIT,
+    return configEntries.filter((entry) =>
+      entry.name === POLICY ? !isCompacted(configs) || isCompacted({ [POLICY]: entry.value }) : !isRetention(entry),
     )
-    return COMPACTION_LIMIT in configs ? harmless : [...harmless, NO_COMPACTION]
   } catch (error) {
     // Changing configs needs no permission to read a group or the dead letters.
     if (isDenial(error)) return configEntries
@@ -106,21 +97,21 @@ export async function sparingOutbox(admin, { topic, configEntries = [] }) {
  * @param {Admin} admin
  * @param {{ topic: string, count: number, configEntries?: { name: string, value: string }[] }} growth configEntries:
  *   those that the topic is about to get
- * @param {{ sparesRows: boolean }} rule without `sparesRows`, rows are an obstacle only in a compacted topic that a
- *   table or an outbox has marked. There a new partition loses its tombstones, and the old values show again
+ * @param {{ sparesRows: boolean }} rule without `sparesRows`, rows are an obstacle only if an outbox sends them, or
+ *   in a compacted topic that a table has marked. There a new partition loses its tombstones, and old values show again
  */
 export async function growthRefusal(admin, { topic, count, configEntries = [] }, { sparesRows }) {
   try {
     const configs = await topicConfigs(admin, topic)
     const wanted = Object.fromEntries(configEntries.map(({ name, value }) => [name, value]))
-    const isMarked = configs[TABLE_MARK] === 'true' || COMPACTION_LIMIT in configs
+    const isMarked = configs[TABLE_MARK] === 'true'
     const isTable = sparesRows ? hasRows({ ...configs, ...wanted }) : isMarked && isCompacted(configs)
-    if (!isTable && !(await isOutboxTopic(admin, topic, configs))) return undefined
+    if (!isTable && !(await isOutboxTopic(admin, topic))) return undefined
 
     const offsets = await admin.fetchTopicOffsets(topic)
     const filled = offsets.filter(({ low, high }) => low !== high)
     if (offsets.length >= count || filled.length === 0) return undefined
-    if (isTable)
+    if (isTable || hasRows(configs))
       return `topic '${topic}' has the rows of a table, which more partitions could turn back: keep its ${offsets.length}, or copy the rows into a new topic`
     if (await isDelivered(admin, topic, filled)) return undefined
     return `topic '${topic}' has records that its outbox has yet to deliver, which more partitions would reorder: add them when it has`
