@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { joinCluster } from '../../../dist/sdk/node.js'
 import { defer, sendTo, until } from '../../support/node.mjs'
-import { NEVER, PAGE, fakeServer, leftIn, quietCluster, serve } from '../../support/apps/outbox.mjs'
+import { NEVER, PAGE, fakeServer, leftIn, quietCluster, serve, twoTabs } from '../../support/apps/outbox.mjs'
 
 const HTML = { 'content-type': 'text/html; charset=utf-8' }
 const LOGIN = { location: '/login' }
@@ -140,8 +140,7 @@ test('Retry-After holds back all keys, also in another tab and after a reload, u
     defer(t, () => tab.close())
     return { tab, outbox: await tab.upstream({ topic: 'orders', send: post('/'), retry: { initialRetryTime: 0 } }) }
   }
-  const first = await newTab()
-  const second = await newTab()
+  const [first, second] = await twoTabs(newTab)
   const before = Date.now()
   await put('ann', 0)
   const retryAt = await until('the other tab knows of the wait', () => second.outbox.getSnapshot().retryAt)
@@ -150,8 +149,7 @@ test('Retry-After holds back all keys, also in another tab and after a reload, u
   await until('the first tab has both', () => first.outbox.getSnapshot().waiting === 2)
   await Promise.all([first.tab.close(), second.tab.close()])
 
-  const third = await newTab()
-  const fourth = await newTab()
+  const [third, fourth] = await twoTabs(newTab)
   await put('cy', 0)
   await until('all wait', () => [third, fourth].every(({ outbox }) => outbox.getSnapshot().waiting === 3))
   assert.deepEqual([posted, third.outbox.getSnapshot().retryAt], [['ann'], retryAt])

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logLevel } from '../../../dist/sdk/node.js'
 import { sendTo, until } from '../../support/node.mjs'
-import { NEVER, fakeServer, quietCluster, withCode } from '../../support/apps/outbox.mjs'
+import { NEVER, fakeServer, quietCluster, twoTabs, withCode } from '../../support/apps/outbox.mjs'
 
 const FROM_SERVER = { __upstream: 'false' }
 
@@ -14,7 +14,7 @@ test('flush resolves when the server has what was stored or begun before it, in 
   await kafka.admin().createTopics({ topics: [{ topic, numPartitions: 2 }] })
   const server = fakeServer()
   const options = { topic, send: server.send, retry: NEVER }
-  const tabs = [await cluster.upstream(options), await cluster.upstream(options)]
+  const tabs = await twoTabs(() => cluster.upstream(options))
   await tabs[1].flush()
 
   const producer = kafka.producer({ transactionalId: 'form', linger: 50 })
@@ -51,8 +51,7 @@ test("flush ends the outbox's own pause once, but not Retry-After, and does not 
   const producer = cluster.kafka().producer()
   const server = fakeServer()
   const options = { topic: 'orders', send: server.send, retry: NEVER }
-  const sender = await cluster.upstream(options)
-  const other = await cluster.upstream(options)
+  const [sender, other] = await twoTabs(() => cluster.upstream(options))
   server.answer = () => 503
   await sendTo(producer, 'orders', 'a')
   assert.deepEqual([sender.getSnapshot().waiting, other.getSnapshot().waiting], [1, 1])
@@ -126,7 +125,7 @@ test('records from the server are neither sent nor counted, also between waiting
   const server = fakeServer()
   server.answer = () => 503
   const options = { topic, send: server.send, retry: NEVER }
-  const tabs = [await cluster.upstream(options), await cluster.upstream(options)]
+  const tabs = await twoTabs(() => cluster.upstream(options))
   const counts = new Set()
   for (const tab of tabs) tab.subscribe(({ waiting }) => counts.add(waiting))
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sendTo, until } from '../../support/node.mjs'
 import { configsOf, entriesOf } from '../../support/options.mjs'
-import { NEVER, fakeServer, leftIn, quietCluster, withCode } from '../../support/apps/outbox.mjs'
+import { NEVER, fakeServer, leftIn, quietCluster, twoTabs, withCode } from '../../support/apps/outbox.mjs'
 
 const topic = 'orders'
 const DELETED = withCode('outboxTopicDeleted')
@@ -52,8 +52,8 @@ test("ensureTopics gives an outbox's topic no retention, and leaves it compacted
 test('an outbox refuses another deadLetterTopic while the first one has failed records', async (t) => {
   const { server, start, write } = await setUp(t)
   const OTHER = { option: 'deadLetterTopic', message: /must be 'first'/ }
-  const first = await start({ deadLetterTopic: 'first' })
   const second = await start({ deadLetterTopic: 'second' })
+  const first = await start({ deadLetterTopic: 'first' })
   server.answer = () => 422
   await write('a')
   await assert.rejects(second.flush(), (/** @type {Error} */ { cause }) => OTHER.message.test(String(cause)))
@@ -105,7 +105,7 @@ for (const [earlier, later] of [
 
 test('every tab learns of records that the sender has never read, also after it has sent later ones', async (t) => {
   const { cluster, server, start, write, deleteTo, warnings } = await setUp(t)
-  const tabs = [await start(), await start()]
+  const tabs = await twoTabs(start)
   const fault = cluster.injectFault({ api: 'Fetch', topic, error: 'NOT_LEADER_OR_FOLLOWER', count: 'always' })
   await fault.fired()
   await write('a', 'b', 'c')
@@ -151,8 +151,7 @@ test('a deleted dead-letter topic fails one flush, unless its records were settl
 test('a letter that another outbox has cancelled is not lost with its topic', async (t) => {
   const { admin, server, start, write } = await setUp(t)
   server.answer = () => 422
-  const outbox = await start()
-  const other = await start()
+  const [outbox, other] = await twoTabs(start)
   await write('a')
   await assert.rejects(outbox.flush(), withCode('outboxRefused'))
   await other.cancel((await other.failed())[0].id)
@@ -199,11 +198,9 @@ test('a letter that is cancelled during a read is not lost with its topic', asyn
 })
 
 test("what was deleted before an outbox's first start, or by a reset before its start, is no loss", async (t) => {
-  const { cluster, kafka, start, write, deleteTo, warnings } = await setUp(t)
+  const { cluster, start, write, deleteTo, warnings } = await setUp(t)
   await write('a', 'b')
   await deleteTo(1)
-  // With a table, the compaction limit outlives the group.
-  await kafka.table({ topic }).ready
   for (const keepDefinitions of [true, true, false]) {
     const outbox = await start()
     await write('sent')
@@ -217,7 +214,7 @@ test("what was deleted before an outbox's first start, or by a reset before its 
 })
 
 for (const isRenumbered of [false, true])
-  test(`a refused change that was overwritten is failed after a restore (renumbered: ${isRenumbered})`, async (t) => {
+  test(`a table's refused change over a server's row is failed after a restore (renumbered: ${isRenumbered})`, async (t) => {
     const { cluster, kafka, admin, server, start } = await setUp(t)
     const table = kafka.table({ topic })
     const outbox = await start()
@@ -232,12 +229,6 @@ for (const isRenumbered of [false, true])
     await table.put('7', 'mine')
     await table.put('7', 'theirs', { upstream: false })
     await assert.rejects(outbox.flush(), withCode('outboxRefused'))
-    // A restored outbox sends all records from its commit on.
-    const [end] = await admin.listOffsets({ topic })
-    await until('the commit is at the end', async () => {
-      const [{ partitions }] = await admin.fetchOffsets({ groupId: `upstream.${topic}` })
-      return partitions[0].offset === end.offset
-    })
 
     const file = await cluster.snapshot()
     const other = await quietCluster(t)

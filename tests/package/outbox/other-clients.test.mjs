@@ -5,11 +5,10 @@ import { migrate, mirror, salvage } from '../../../dist/sdk/node.js'
 import { scratch } from '../../support/storage/folders.mjs'
 import { open, sendTo, until } from '../../support/node.mjs'
 import { configsOf, entriesOf } from '../../support/options.mjs'
-import { NEVER, leftIn, quietCluster } from '../../support/apps/outbox.mjs'
+import { leftIn, quietCluster } from '../../support/apps/outbox.mjs'
 
 /** @typedef {import('../../support/apps/outbox.mjs').Cluster} Cluster */
 
-const LIMIT = 'internal.compaction.limit'
 const CONFIG = { 'group.initial.rebalance.delay.ms': 0, 'log.cleaner.backoff.ms': 20 }
 /** Each record of `write` closes a segment, which is compacted as soon as that is allowed. */
 const EAGER = { 'cleanup.policy': 'compact', 'segment.bytes': 1024, 'min.cleanable.dirty.ratio': 0 }
@@ -39,7 +38,7 @@ const rowOf = ({ key, value }) => `${key}${value ?? ''}`
 async function deliver(cluster, topic) {
   const sent = []
   const outbox = await cluster.upstream({ topic, send: (records) => sent.push(...records.map(rowOf)) > 0 })
-  await until('nothing waits', () => outbox.getSnapshot().waiting === 0)
+  await outbox.flush()
   await outbox.stop()
   return sent.sort().join(' ')
 }
@@ -140,49 +139,72 @@ test('a group without members keeps its unread records until it is deleted', asy
   }
 })
 
-test('a delete survives a month offline, and the topic is compacted after the delivery', async (t) => {
+test(
+  'an outbox asks only the slowest of many abandoned groups, and none once it is idle',
+  { tags: ['more'] },
+  async (t) => {
+    const cluster = await quietCluster(t, CONFIG)
+    const admin = cluster.kafka().admin()
+    const topic = 'orders'
+    await admin.createTopics({ topics: [{ topic, numPartitions: 2 }] })
+    const send = (...partitions) =>
+      cluster
+        .kafka()
+        .producer()
+        .send({ topic, messages: partitions.map((partition) => ({ partition, value: 'a' })) })
+    await send(0, 0, 1)
+    const groups = Array.from({ length: 20 }, (_, n) => `view-${n}`)
+    const commit = (groupId, offset) =>
+      admin.setOffsets({
+        groupId,
+        topic,
+        partitions: [
+          { partition: 0, offset },
+          { partition: 1, offset: '1' },
+        ],
+      })
+    await Promise.all(groups.map((groupId) => commit(groupId, '1')))
+
+    const { mock } = t.mock.method(Object.getPrototypeOf(admin), 'describeGroups')
+    const outbox = await cluster.upstream({ topic, send: () => true })
+    await until('what all have read is deleted', async () => (await leftIn(cluster, topic)) === 1)
+    // The longest pause between two rounds is five seconds.
+    let last = { count: -1, at: 0 }
+    await until('it asks no more', () => {
+      if (mock.callCount() !== last.count) last = { count: mock.callCount(), at: performance.now() }
+      return performance.now() - last.at > 5500
+    })
+
+    mock.resetCalls()
+    await send(0)
+    await outbox.flush()
+    await until('it has asked again', () => mock.callCount() > 0)
+    assert.ok(mock.callCount() < groups.length)
+    await Promise.all(groups.map((groupId) => commit(groupId, '3')))
+    await until('the rest is deleted', async () => (await leftIn(cluster, topic)) === 0)
+  },
+)
+
+test("a producer's delete survives a month offline, although the topic is compacted meanwhile", async (t) => {
   const cluster = await quietCluster(t, CONFIG)
-  const admin = cluster.kafka().admin()
   const compacted = []
   cluster.on('event', ({ type, topic }) => type === 'logCompacted' && compacted.push(topic))
-  for (const topic of ['todos', 'control']) await configure(cluster, topic, EAGER)
+  await configure(cluster, 'todos', EAGER)
   await deliver(cluster, 'todos')
   for (const rows of ['a1 a2 a b1', 'c1 d1']) {
     compacted.length = 0
-    for (const topic of ['todos', 'control']) await write(cluster, topic, rows)
+    await write(cluster, 'todos', rows)
     await cluster.advanceTime(15 * 86_400_000)
-    await until('a topic without an outbox is compacted', () => compacted.includes('control'))
+    await until('the topic is compacted', () => compacted.includes('todos'))
   }
-
-  const sent = []
-  await cluster.upstream({ topic: 'todos', send: (records) => sent.push(...records.map(rowOf)) > 0 })
-  await until('the limit is at the end', async () => (await configsOf(admin, 'todos'))[LIMIT].endsWith(':6'))
-  assert.deepEqual(
-    sent.filter(([key]) => key === 'a'),
-    ['a1', 'a2', 'a'],
-  )
-  await until('the topic is compacted', () => compacted.includes('todos'))
+  assert.match(await deliver(cluster, 'todos'), /^a (a\d )*b1 c1 d1$/)
   assert.equal(await rowsOf(cluster, 'todos'), 'b1 c1 d1')
-})
-
-test('the compaction limit stays below a record that fails, in each partition', async (t) => {
-  const cluster = await quietCluster(t, CONFIG)
-  const admin = cluster.kafka().admin()
-  const topic = 'todos'
-  await admin.createTopics({ topics: [{ topic, numPartitions: 3, configEntries: entriesOf(EAGER) }] })
-  const outbox = await cluster.upstream({ topic, send: ([{ key }]) => key.text() !== 'x', retry: NEVER })
-  const messages = [...'axbcd'].map((key, at) => ({ key, value: '1', partition: at < 3 ? 0 : 2 }))
-  await cluster.kafka().producer().send({ topic, messages })
-  await until('all others are delivered', () => outbox.getSnapshot().delivered === 4)
-  await outbox.stop()
-  const [{ topicId }] = (await admin.describeTopics({ topics: [topic] })).topics
-  assert.match((await configsOf(admin, topic))[LIMIT], new RegExp(`^${topicId}:1,0,2$`))
 })
 
 test('a restored table keeps its undelivered records, and its delivered rows are not sent again', async (t) => {
   const cluster = await quietCluster(t, CONFIG)
   const admin = cluster.kafka().admin()
-  await configure(cluster, 'todos', EAGER)
+  await configure(cluster, 'todos', { 'cleanup.policy': 'compact' })
   await configure(cluster, 'notes', { 'internal.table': true })
   for (const topic of ['todos', 'notes']) {
     await write(cluster, topic, 'a1 b1')

@@ -166,6 +166,7 @@ test(
       '__dlq.errors.offset': '0',
       '__dlq.errors.group': 'upstream.orders',
       '__dlq.errors.delivery.count': '6',
+      '__dlq.errors.status': '500',
       '__dlq.errors.message': 'The server answered 500 Internal Server Error',
     })
     await until('the topic is empty', async () => (await call(page, 'left')) === 0)
@@ -214,7 +215,7 @@ test('more records than may wait survive an outage and a reload, in order', { ti
 })
 
 test(
-  'one tab sends at a time, and another one continues when it is closed',
+  'the tab that was loaded last sends, and another one continues when it is closed',
   { timeout: 120_000, tags: ['quick'] },
   async (t) => {
     const shop = await startShop(t)
@@ -222,7 +223,7 @@ test(
     const tabs = [
       await browser.open(`${shop.url}/pages/blank.html`),
       await browser.open(`${shop.url}/pages/blank.html`),
-    ]
+    ].reverse()
     await call(tabs[0], 'open', '0', { maxRecords: 5 })
     await call(tabs[1], 'open', '1')
     assert.deepEqual([(await call(tabs[0], 'state')).isActive, (await call(tabs[1], 'state')).isActive], [true, false])
@@ -283,7 +284,7 @@ test(
     const tabs = [
       await browser.open(`${shop.url}/pages/blank.html`),
       await browser.open(`${shop.url}/pages/blank.html`),
-    ]
+    ].reverse()
     for (const [n, tab] of tabs.entries()) await call(tab, 'open', String(n))
     const refused = await tabs[0].evaluate(async () => {
       const { cluster } = /** @type {any} */ (globalThis)
@@ -366,6 +367,7 @@ test('a tab that does not send counts, flushes and retries, and ends the wait of
   )
   const flush = () => tabs[1].evaluate(() => globalThis.outbox.flush().catch((error) => error.coded.code))
   assert.equal(await flush(), 'outboxRefused')
+  await until('it has the error', () => tabs[1].evaluate(() => globalThis.outbox.getSnapshot().error?.status === 422))
   shop.answer = () => 200
   await tabs[1].evaluate(async () => globalThis.outbox.retry((await globalThis.outbox.failed())[0].id))
   assert.deepEqual([await flush(), shop.stored.size], [undefined, 301])

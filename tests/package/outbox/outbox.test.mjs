@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open, sendTo, until } from '../../support/node.mjs'
-import { NEVER, fakeServer, leftIn, quietCluster, withCode } from '../../support/apps/outbox.mjs'
+import { NEVER, fakeServer, inOlderTab, leftIn, quietCluster, twoTabs, withCode } from '../../support/apps/outbox.mjs'
 
 for (const how of ['deleteTopics', 'reset'])
   for (const isLate of [false, true])
@@ -61,7 +61,7 @@ test('every tab counts all records that wait, without markers and aborted or del
     return !down.includes(records[0].key.text())
   }
   const options = { topic, send, retry: NEVER }
-  const tabs = [await cluster.upstream(options), await cluster.upstream(options)]
+  const tabs = await twoTabs(() => cluster.upstream(options))
   const counts = () => tabs.map((tab) => tab.getSnapshot().waiting)
   const counted = (/** @type {number} */ count) => until(`${count} wait`, () => counts().every((one) => one === count))
   assert.deepEqual(counts(), [3030, 3030])
@@ -233,7 +233,7 @@ test('an outbox warns through its logCreator that it skips records, but only if 
 
   // After the rebalance, the consumer is back at the committed offset until its next fetch.
   const fault = cluster.injectFault({ api: 'Fetch', topic, error: 'NOT_LEADER_OR_FOLLOWER', count: 'always' })
-  const joining = cluster.upstream(options)
+  const joining = inOlderTab(t, () => cluster.upstream(options))
   const members = async () => (await kafka.admin().describeGroups(['upstream.orders'])).groups[0].members
   await until('a second tab has joined', async () => (await members()).length === 2)
   server.answer = () => 200

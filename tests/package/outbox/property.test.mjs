@@ -100,8 +100,8 @@ for (let seed = 1; seed <= Number(process.env.OUTBOX_SEEDS ?? 3); seed++)
         await (isAborted ? transaction.abort() : transaction.commit())
       }
       await until('the server gets posts', () => posts >= enough)
-      if (random(3) === 0) tabs[1].outbox.tryNow()
-      const [{ tab, outbox }] = tabs.splice(random(4) === 0 ? 1 : 0, 1)
+      if (random(3) === 0) tabs[0].outbox.tryNow()
+      const [{ tab, outbox }] = tabs.splice(random(4) === 0 ? 0 : 1, 1)
       await (random(4) === 0 ? outbox.stop() : tab.close())
       // In this order, a record that moves on meanwhile is still found.
       const found = new Set([...(await valuesIn('orders')), ...(await valuesIn('dlq.orders')), ...stored.keys()])

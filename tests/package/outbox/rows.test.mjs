@@ -38,7 +38,7 @@ for (let seed = 1; seed <= Number(process.env.OUTBOX_SEEDS ?? 2); seed++)
       if (random(3) === 0) await retrying
       await (random(5) === 0 ? todos.delete(key) : todos.put(key, String(step)))
       if (random(15) > 0) continue
-      const [{ tab, outbox }] = tabs.splice(random(4) === 0 ? 1 : 0, 1)
+      const [{ tab, outbox }] = tabs.splice(random(4) === 0 ? 0 : 1, 1)
       await (random(4) === 0 ? outbox.stop() : tab.close())
       tabs.push(await newTab())
     }

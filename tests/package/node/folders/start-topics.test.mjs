@@ -88,7 +88,7 @@ test("a start does not let an outbox's unsent records expire", async (t) => {
   ]
   const first = await open(t, { brokers: 1, dataDir, config, topics: topics(keeping) })
   await (await first.upstream({ topic: 'items', deadLetterTopic: 'refused', send: () => true })).stop()
-  // An outbox of 0.8.0 leaves no mark, but its dead-letter topic, and after its first send a commit.
+  // An outbox of 0.8.0 leaves its dead-letter topic, and after its first send a commit.
   const firstAdmin = first.kafka().admin()
   const ofLetters = entriesOf({ 'message.timestamp.after.max.ms': '9223372036854775807' })
   const unmarked = ['uncommitted', 'committed'].map((topic) => ({ topic, configEntries: keeping }))
@@ -114,8 +114,7 @@ test("a start does not let an outbox's unsent records expire", async (t) => {
   await until('the other topic has expired', async () => (await admin.fetchTopicOffsets('other'))[0].low === '1')
   for (const topic of ['uncommitted', 'committed']) {
     assert.equal((await admin.fetchTopicOffsets(topic))[0].low, '0')
-    const { 'retention.ms': retention, 'internal.compaction.limit': limit } = await configsOf(admin, topic)
-    assert.deepEqual([retention, limit], ['-1', '-:0'])
+    assert.equal((await configsOf(admin, topic))['retention.ms'], '-1')
   }
   const sent = []
   await cluster.upstream({ topic: 'items', send: ([{ value }]) => sent.push(String(value)) > 0 })
