@@ -2,8 +2,9 @@
 // tests/package/outbox/outbox-in-browser.test.mjs has real tabs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { open, sendTo, until } from '../../support/node.mjs'
-import { NEVER, fakeServer, inOlderTab, leftIn, quietCluster, twoTabs, withCode } from '../../support/apps/outbox.mjs'
+import { AssignerProtocol } from '../../../dist/sdk/node.js'
+import { defer, open, sendTo, until } from '../../support/node.mjs'
+import { NEVER, fakeServer, leftIn, quietCluster, twoTabs, withCode } from '../../support/apps/outbox.mjs'
 
 for (const how of ['deleteTopics', 'reset'])
   for (const isLate of [false, true])
@@ -233,7 +234,14 @@ test('an outbox warns through its logCreator that it skips records, but only if 
 
   // After the rebalance, the consumer is back at the committed offset until its next fetch.
   const fault = cluster.injectFault({ api: 'Fetch', topic, error: 'NOT_LEADER_OR_FOLLOWER', count: 'always' })
-  const joining = inOlderTab(t, () => cluster.upstream(options))
+  // The member of an older tabmq tells no rank, so the outbox goes on sending.
+  const name = 'tabmq-only-one'
+  const metadata = AssignerProtocol.MemberMetadata.encode({ version: 0, topics: [topic] })
+  const assigner = () => ({ name, version: 0, protocol: () => ({ name, metadata }), assign: assert.fail })
+  const older = kafka.consumer({ groupId: 'upstream.orders', partitionAssigners: [assigner] })
+  defer(t, () => older.disconnect())
+  await older.subscribe({ topic })
+  const joining = older.run({ eachMessage: assert.fail })
   const members = async () => (await kafka.admin().describeGroups(['upstream.orders'])).groups[0].members
   await until('a second tab has joined', async () => (await members()).length === 2)
   server.answer = () => 200

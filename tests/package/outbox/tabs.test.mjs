@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { joinCluster, logLevel } from '../../../dist/sdk/node.js'
 import { defer, sendTo, until } from '../../support/node.mjs'
-import { NEVER, fakeServer, inOlderTab, leftIn, quietCluster } from '../../support/apps/outbox.mjs'
+import { NEVER, fakeServer, leftIn, quietCluster } from '../../support/apps/outbox.mjs'
 
 const topic = 'orders'
 
@@ -27,23 +27,21 @@ async function setUp(t) {
   }
 }
 
-test('the tab that was loaded last sends, and within a tab the last outbox', async (t) => {
+test('within a tab, the last outbox sends', async (t) => {
   const { start, write } = await setUp(t)
   const senders = []
   const named = (name) => start({ send: () => senders.push(name) > 0 })
-  const first = await named('first')
-  const second = await named('second')
-  const older = await inOlderTab(t, () => named('older'))
-  for (const outbox of [second, first, older]) {
+  const outboxes = [await named('first'), await named('second'), await named('third')]
+  for (const outbox of outboxes.toReversed()) {
     await write('a')
     await outbox.flush()
     assert.deepEqual(
-      [second, first, older].filter((one) => one.getSnapshot().isActive),
+      outboxes.filter((one) => one.getSnapshot().isActive),
       [outbox],
     )
     await outbox.stop()
   }
-  assert.deepEqual(senders, ['second', 'first', 'older'])
+  assert.deepEqual(senders, ['third', 'second', 'first'])
 })
 
 test('every tab has the last error, also one that opens later, until a request succeeds', async (t) => {
@@ -55,15 +53,15 @@ test('every tab has the last error, also one that opens later, until a request s
   const unrelated = await start({ topic: 'bills' })
   await write('a')
   await until('both have it', () => errorsOf(sender, other).every(Boolean))
-  const later = await inOlderTab(t, start)
+  const later = await start({ send: () => new Promise(() => {}), timeout: 3_600_000 })
   await until('the later tab has it', () => later.getSnapshot().error)
   for (const { message, status, body } of errorsOf(sender, other, later))
     assert.deepEqual([message, status, body], ['The server answered 401', 401, { login: '/login' }])
   assert.deepEqual(errorsOf(unrelated), [null])
 
   server.answer = () => 200
-  await Promise.all([sender.stop(), start()])
-  await until('no tab has it', () => errorsOf(other, later).every((error) => error === null))
+  await start()
+  await until('no tab has it', () => errorsOf(other, sender, later).every((error) => error === null))
 })
 
 test("an error that can't be copied reaches other tabs, and one that stops an outbox does not", async (t) => {
@@ -91,6 +89,7 @@ for (const where of ['this tab', 'another tab'])
     const messages = ['refused', 'waiting'].map((key) => ({ key, value: key }))
     await cluster.kafka().producer().send({ topic, messages })
     await until('both were tried', () => outbox.getSnapshot().failed === 1 && outbox.getSnapshot().failing === 1)
+    await until('the refused one has left the topic', async () => (await leftIn(cluster, topic)) === 1)
 
     const table = (where === 'this tab' ? cluster : await otherTab()).kafka().table({ topic })
     server.answer = () => 200

@@ -97,18 +97,6 @@ export function fakeServer() {
 export const withCode = (code) => (/** @type {{ coded?: { code: string } }} */ error) => error.coded?.code === code
 
 /**
- * Starts an outbox as if its tab had been loaded before those of all others.
- * @template T
- * @param {TestContext} t
- * @param {() => Promise<T>} start
- */
-export function inOlderTab(t, start) {
-  const { timeOrigin } = performance
-  const { mock } = t.mock.getter(performance, 'timeOrigin', () => timeOrigin - 1)
-  return start().finally(() => mock.restore())
-}
-
-/**
  * Two outboxes, of which the first one sends.
  * @template T
  * @param {() => Promise<T>} start

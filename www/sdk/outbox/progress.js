@@ -48,7 +48,7 @@ const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0
 
 /** @param {{ metadata?: string | null }} commit */
 export const isTableCommit = ({ metadata = null }) =>
-  parseCommitMetadata(metadata, Infinity, '').version === TABLE_VERSION
+  parseCommitMetadata(metadata, Number.MAX_SAFE_INTEGER, '').version === TABLE_VERSION
 
 /**
  * Throws if the metadata has an unknown version.
