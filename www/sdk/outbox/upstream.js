@@ -60,7 +60,6 @@ const LIST = { limit: whole(0, Number.MAX_SAFE_INTEGER) }
  * An engine. `abandon` and `stop` also reach the one that it replaces, which may still be stopping.
  * @typedef {object} Running
  * @property {Engine} engine
- * @property {boolean} isForTables
  * @property {AbortController} ending
  * @property {Promise<void>} started
  * @property {() => void} abandon
@@ -86,6 +85,7 @@ export class Upstream {
     (error) => this.#publish({ error }),
   )
   #hasStarted = false
+  #isForTables = false
   #store = new Store(
     /** @type {State} */ ({
       isActive: false,
@@ -178,6 +178,8 @@ export class Upstream {
    * @param {boolean} isForTables
    */
   #run(isForTables) {
+    // This comes first, because the new engine opens its tables, which calls `#foundTable`.
+    this.#isForTables = isForTables
     const last = this.#running
     const ending = closingForMany()
     const engine = new (isForTables ? TableOutbox : RecordOutbox)(this.#hostOf(ending))
@@ -197,11 +199,11 @@ export class Upstream {
       last?.abandon()
       engine.abandon()
     }
-    this.#running = { engine, isForTables, ending, started, abandon, stop }
+    this.#running = { engine, ending, started, abandon, stop }
   }
 
   #foundTable() {
-    if (this.#stopping.signal.aborted || this.#running?.isForTables) return
+    if (this.#stopping.signal.aborted || this.#isForTables) return
     this.#run(true)
     this.#publish({ isActive: false })
   }
