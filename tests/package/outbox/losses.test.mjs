@@ -215,7 +215,7 @@ test("what was deleted before an outbox's first start, or by a reset before its 
 
 for (const isRenumbered of [false, true])
   test(`a table's refused change over a server's row is failed after a restore (renumbered: ${isRenumbered})`, async (t) => {
-    const { cluster, kafka, admin, server, start } = await setUp(t)
+    const { cluster, kafka, server, start } = await setUp(t)
     const table = kafka.table({ topic })
     const outbox = await start()
     if (isRenumbered) {
