@@ -122,6 +122,15 @@ test("an outbox takes a topic with a table's commit for a table, and stops at a 
   )
 })
 
+test("an outbox's new topic is one of records, also if the brokers compact by default", async (t) => {
+  const cluster = await quietCluster(t, { 'log.cleanup.policy': 'compact' })
+  const server = fakeServer()
+  const outbox = await cluster.upstream({ topic, send: server.send })
+  await sendTo(cluster.kafka().producer(), topic, 'a')
+  await outbox.flush()
+  assert.deepEqual([server.accepted, 'base' in server.requests[0][0]], [['a'], false])
+})
+
 test('a restore leaves a running outbox of records as it is', async (t) => {
   const { cluster, server, start, write } = await setUp(t)
   await write('a')

@@ -24,6 +24,7 @@ const VERSION = 2
 const WRITE_MS = 1000
 
 /**
+ * @typedef {import('./failures.js').Parts} Parts
  * @typedef {import('./letters.js').Letter} Letter
  * @typedef {'retry' | 'cancel' | 'accept' | 'refuse' | 'renew' | 'end'} Action
  * @typedef {object} Outcome
@@ -68,9 +69,9 @@ export class Decisions {
   /** The offset to read next. */
   next = 0
 
-  /** @param {import('./failures.js').Parts} parts */
+  /** @param {Parts | Pick<Parts, 'reader' | 'deadLetterTopic' | 'group'>} parts these three are enough to read */
   constructor(parts) {
-    this.#parts = parts
+    this.#parts = /** @type {Parts} */ (parts)
     this.topic = `__outbox.${parts.deadLetterTopic}`
   }
 

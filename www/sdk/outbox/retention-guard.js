@@ -5,7 +5,7 @@ import { KEEP, POLICY, askUntil, ownConfigs, replicationFactorOf, topicIdOf, unl
 
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
 
-const { TOPIC } = ConfigResourceTypes
+const { BROKER, TOPIC } = ConfigResourceTypes
 /** The pause before a missing topic is asked for again, in ms. */
 const PAUSE_MS = 10
 
@@ -41,10 +41,18 @@ export class RetentionGuard {
   records(topic) {
     return this.#keep(
       topic,
-      // Only a creation names the policy, because a table may make the topic compacted at any moment.
-      async () => ({ topic, configEntries: KEEP }),
+      // A table compacts a new topic only if it has no policy of its own.
+      async () => ({ topic, configEntries: (await this.#mayCompactByDefault()) ? KEEP : NO_RETENTION }),
       (own) => NO_RETENTION.filter(({ name, value }) => own[name] !== value),
     )
+  }
+
+  async #mayCompactByDefault() {
+    const { brokers } = await this.#admin.describeCluster()
+    const resources = [{ type: BROKER, name: String(brokers[0].nodeId), configNames: ['log.cleanup.policy'] }]
+    // The broker may be down, or keep its configs to itself.
+    const described = await this.#admin.describeConfigs({ resources }).catch(() => undefined)
+    return described?.resources[0].configEntries[0]?.configValue !== 'delete'
   }
 
   /**

@@ -66,7 +66,7 @@ const LIST = { limit: whole(0, Number.MAX_SAFE_INTEGER) }
  * @property {() => Promise<void>} stop
  */
 
-/** @implements {Api} */
+/** @implements {Omit<Api, keyof AsyncDisposable>} */
 export class Upstream {
   #options
   #cluster
