@@ -50,13 +50,12 @@ export class Sender {
   #requests = new Set()
   /** How often the pauses were ended early. */
   #wakes = 0
-  #hasLastFailed = false
 
   /**
-   * The error of the last failed send. It stays when another key succeeds.
-   * @type {Error | undefined}
+   * The message of the last request's error, if it has failed.
+   * @type {string | undefined}
    */
-  lastError
+  #lastMessage
 
   /** @param {Parts} parts */
   constructor(parts) {
@@ -158,7 +157,7 @@ export class Sender {
       for (const { keyQueue, records } of shares) undelivered.finish(keyQueue, records.length)
       this.#mixerOf(undelivered)?.accepted(records.length)
       counted('delivered', records.length)
-      this.#hasLastFailed = false
+      this.#lastMessage = undefined
       showError(null)
     } else if (verdict === 'unknown') {
       // The request may have worked, so a retry could repeat it for ever.
@@ -249,10 +248,9 @@ export class Sender {
     const tries = undelivered.triesOf(record)
     const details = { topic: options.topic, partition, offset: record.offset, records: records.length, tries, error }
     // A repeated error is logged as info, so that a server that is down causes only one warning.
-    const isRepeated = this.#hasLastFailed && this.lastError?.message === error.message
+    const isRepeated = this.#lastMessage === error.message
     log[isRepeated ? 'info' : 'warn'](`Not sent: ${error.message}`, details)
-    this.#hasLastFailed = true
-    this.lastError = error
+    this.#lastMessage = error.message
     showError(error)
 
     const isRefused = isRejection(error)
