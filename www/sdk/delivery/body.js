@@ -49,7 +49,7 @@ export async function readBody(source, type, { waitMs = WAIT_MS, isExplanation =
 
   /** @type {ReadableStream<Uint8Array> & Readable} */
   const stream = Object(tagOf(source) === 'Blob' ? /** @type {Blob} */ (source).stream() : source)
-  /** @type {(peek: Peek, giveUp: () => void) => Promise<Body | undefined>} */
+  /** @type {(peek: Peek, giveUp: () => undefined) => Promise<Body | undefined>} */
   const read = async (peek, giveUp) => {
     const body = await readStream(peek, type, waitMs).catch((error) => {
       giveUp()
@@ -67,7 +67,7 @@ export async function readBody(source, type, { waitMs = WAIT_MS, isExplanation =
 
   const reader = stream.getReader()
   // The cancel is deferred: if a clone is cancelled while Node's fetch aborts, fetch has an unhandled rejection.
-  return read(peekerOf(reader), () => {}).finally(() => setTimeout(() => reader.cancel().catch(() => {})))
+  return read(peekerOf(reader), () => undefined).finally(() => setTimeout(() => reader.cancel().catch(() => {})))
 }
 
 /**
