@@ -47,8 +47,7 @@ export const noProgress = () => ({ upTo: 0, tries: new Map(), hold: null })
 const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0
 
 /** @param {{ metadata?: string | null }} commit */
-export const isTableCommit = ({ metadata = null }) =>
-  parseCommitMetadata(metadata, Number.MAX_SAFE_INTEGER, '').version === TABLE_VERSION
+export const isTableCommit = ({ metadata }) => metadata === TABLE_COMMIT
 
 /**
  * Throws if the metadata has an unknown version.
