@@ -4,10 +4,11 @@
 use futures_util::{StreamExt, TryStreamExt};
 use tabmq::{
     Cluster, Error, FailedRecord, Message, NewTopic, Outbox, OutboxRequest, Profile, PullRequest,
-    Pulled, Record, RowStatus, Verdict,
+    Record, RowStatus, Verdict,
 };
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_test::wasm_bindgen_test;
+use web_sys::{AbortSignal, Response};
 
 use crate::support::until;
 
@@ -91,7 +92,7 @@ async fn keep_a_table(user_id: u32) -> Result<(), Error> {
     let cluster = Cluster::builder(format!("todos-{user_id}")).open().await?;
     let lists = cluster.table::<String>("lists").await?;
     let todos = cluster.table::<Todo>("todos").await?;
-    let outbox = cluster.outbox_for(["lists", "todos"]).pull(pull).start_with(send).await?;
+    let outbox = cluster.outbox_for(["lists", "todos"]).pull(pull).start(send).await?;
 
     lists.put("1", &"Home".into()).await?;    // stored, shown in every tab, and sent
     todos.update("7", |todo| Todo { is_done: true, ..todo.unwrap_or_default() }).await?;
@@ -104,23 +105,21 @@ async fn keep_a_table(user_id: u32) -> Result<(), Error> {
 }
 
 #[rustfmt::skip]
-async fn send(request: OutboxRequest) -> Result<Verdict, Box<dyn std::error::Error>> {
-    let (status, body) = post("/api/changes", serde_json::to_string(request.records())?).await?;
-    Ok(Verdict::Status(status, body))
+async fn send(request: OutboxRequest) -> Result<web_sys::Response, JsValue> {
+    post("/api/changes", request.to_json()?, request.signal()).await
 }
 
-async fn pull(request: PullRequest) -> Result<Pulled, Box<dyn std::error::Error>> {
+async fn pull(request: PullRequest) -> Result<web_sys::Response, JsValue> {
     let since: u64 = request.cursor()?.unwrap_or(0);
-    let (status, body) = get(&format!("/api/changes?since={since}")).await?;
-    Ok(Pulled::Status(status, body))
+    get(&format!("/api/changes?since={since}"), request.signal()).await
 }
 
-async fn post(_path: &str, _body: String) -> std::io::Result<(u16, String)> {
-    Ok((204, String::new()))
+async fn post(_path: &str, _body: String, _signal: &AbortSignal) -> Result<Response, JsValue> {
+    Response::new()
 }
 
-async fn get(_path: &str) -> std::io::Result<(u16, String)> {
-    Ok((200, r#"{ "rows": [], "cursor": 1 }"#.into()))
+async fn get(_path: &str, _signal: &AbortSignal) -> Result<Response, JsValue> {
+    Response::new_with_opt_str(Some(r#"{ "rows": [], "cursor": 1 }"#))
 }
 
 #[rustfmt::skip]

@@ -328,7 +328,7 @@ async fn send_may_fail_with_an_ordinary_error_and_be_tested_alone() -> Result<()
         panic!("the key is a number")
     };
     let expected = json!([{
-        "id": "0", "topic": "orders", "key": "7", "value": [255], "base": null,
+        "id": "0", "topic": "orders", "key": "7", "value": [255],
         "headers": { "by": "", "hop": ["a", "b"] }, "timestamp": "5", "offset": "0", "tries": 0,
     }]);
     assert_eq!(serde_json::from_str(&body).ok(), Some(expected));

@@ -165,6 +165,7 @@ async fn bad_rows_are_errors(cluster: &Cluster) -> Result<(), Error> {
     assert_eq!((rows.len(), &rows["tea"]), (4, &Ok(0.5)));
     fails(rows.remove("\u{fffd}fe").unwrap(), invalid, "not UTF-8");
     fails(rates.get("\u{fffd}ff"), invalid, "not UTF-8");
+    fails(rates.status("\u{fffd}ff"), invalid, "not UTF-8");
     fails(rates.delete("\u{fffd}ff").await, invalid, "not UTF-8");
     rates.put("\u{fffd}fd", &2.0).await?;
     assert_eq!(rates.get("\u{fffd}fd")?, Some(2.0));

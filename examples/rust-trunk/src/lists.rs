@@ -39,7 +39,8 @@ fn render(store: &Store) -> Result<(), JsValue> {
     let mut next = parent.first_element_child();
     while let Some(section) = next {
         next = section.next_element_sibling();
-        if !lists.contains_key(section.id().trim_start_matches("list-")) {
+        let id = section.id();
+        if !lists.contains_key(id.strip_prefix("list-").unwrap_or(&id)) {
             section.remove();
         }
     }
@@ -49,7 +50,7 @@ fn render(store: &Store) -> Result<(), JsValue> {
         }
         let heading = page::emptied(&format!("heading-{key}"));
         let title = list.map(|list| list.title);
-        show_row(&heading, &store.lists, &key, title)?;
+        show_row(&heading, &store.lists, &key, title);
         page::emptied(&format!("items-{key}"));
     }
 
@@ -62,7 +63,7 @@ fn render(store: &Store) -> Result<(), JsValue> {
         if let Ok(todo) = &todo {
             add_checkbox(&item, store.todos.clone(), key.clone(), todo.clone());
         }
-        show_row(&item, &store.todos, &key, todo.map(|todo| todo.title))?;
+        show_row(&item, &store.todos, &key, todo.map(|todo| todo.title));
     }
     Ok(())
 }
@@ -109,21 +110,21 @@ fn show_row<T: Serialize + DeserializeOwned + 'static>(
     table: &Table<T>,
     key: &str,
     title: Result<String, Error>,
-) -> Result<(), Error> {
+) {
     match title {
         Ok(title) => append(parent, "span", &title),
         Err(error) => append(parent, "em", &error.to_string()),
     };
-    let note = match table.status(key)? {
-        RowStatus::Synced => " ",
-        RowStatus::Waiting => " (not saved yet) ",
-        RowStatus::Failed => " (failed) ",
+    // A key that is not UTF-8 has no status, and its title shows that error.
+    let note = match table.status(key) {
+        Ok(RowStatus::Synced) | Err(_) => " ",
+        Ok(RowStatus::Waiting) => " (not saved yet) ",
+        Ok(RowStatus::Failed) => " (failed) ",
     };
     append(parent, "small", note);
     let (table, key) = (table.clone(), key.to_owned());
     let delete = async move || Ok(table.delete(&key).await?);
     on(&append(parent, "button", "Delete"), "click", delete);
-    Ok(())
 }
 
 fn take(input: &HtmlInputElement) -> String {

@@ -155,8 +155,10 @@ impl<T: Serialize + DeserializeOwned> Table<T> {
     }
 
     /// Whether a key has a change that the server lacks, also a deletion. Until the table has had
-    /// an outbox, all keys count as synced.
+    /// an outbox, all keys count as synced. Like [`get`](Self::get), this fails for a key that is
+    /// not UTF-8.
     pub fn status(&self, key: &str) -> Result<RowStatus, Error> {
+        self.check_key(key)?;
         let OpenTable { shared, handle, .. } = &*self.open;
         js::from_js(handle.status(key).map_err(|thrown| shared.error(&thrown))?)
     }

@@ -17,8 +17,8 @@ use crate::web::producer::Record;
 /// A record of an outbox. A unit test can make one with `OutboxRecord::from(record)`.
 ///
 /// It is serialized like a record in JavaScript: `key`, `value`, `base`, `timestamp` and `offset`
-/// are texts, and `headers` is a map. Bytes that are not UTF-8 stay bytes, which serde_json writes
-/// as an array of numbers.
+/// are texts, and `headers` is a map. Only a table's change has the field `base`. Bytes that are
+/// not UTF-8 stay bytes, which serde_json writes as an array of numbers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OutboxRecord {
@@ -41,6 +41,7 @@ pub struct OutboxRecord {
     /// How often the record was sent before, also before a reload.
     pub tries: u32,
     offset: String,
+    is_of_table: bool,
 }
 
 /// A record that the server has refused, or that has used up its retries.
@@ -110,7 +111,7 @@ impl OutboxRecord {
 
         let key = bytes_of(js::get(&record, "key"));
         let value = bytes_of(js::get(&record, "value"));
-        let base = bytes_of(js::get(&record, "base"));
+        let base = js::get(&record, "base");
         let Fields {
             id,
             topic,
@@ -123,7 +124,8 @@ impl OutboxRecord {
             topic,
             key,
             value,
-            base,
+            is_of_table: !base.is_undefined(),
+            base: bytes_of(base),
             headers,
             timestamp,
             tries,
@@ -146,6 +148,7 @@ impl From<Record> for OutboxRecord {
             timestamp: message.timestamp,
             tries: 0,
             offset: message.offset.to_string(),
+            is_of_table: false,
         }
     }
 }
@@ -157,12 +160,15 @@ impl Serialize for OutboxRecord {
             headers.entry(name).or_default().0.push(Text(value));
         }
 
-        let mut record = serializer.serialize_struct("OutboxRecord", 9)?;
+        let has_base = self.is_of_table || self.base.is_some();
+        let mut record = serializer.serialize_struct("OutboxRecord", 8 + usize::from(has_base))?;
         record.serialize_field("id", &self.id)?;
         record.serialize_field("topic", &self.topic)?;
         record.serialize_field("key", &Text(&self.key))?;
         record.serialize_field("value", &Text(&self.value))?;
-        record.serialize_field("base", &Text(&self.base))?;
+        if has_base {
+            record.serialize_field("base", &Text(&self.base))?;
+        }
         record.serialize_field("headers", &headers)?;
         record.serialize_field("timestamp", &self.timestamp.to_string())?;
         record.serialize_field("offset", &self.offset)?;

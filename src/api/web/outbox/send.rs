@@ -42,8 +42,8 @@ impl OutboxRequest {
     }
 
     /// The records as a JSON array, like `JSON.stringify(records)` in JavaScript: their `key`,
-    /// `value` and `base` are texts. Return its error from `send`, so that a record that is not
-    /// UTF-8 counts as failed.
+    /// `value` and `base` are texts. Return its error from a `send` that fails with a `JsValue`, so
+    /// that a record that is not UTF-8 counts as failed.
     pub fn to_json(&self) -> Result<String, JsValue> {
         if !self.records.iter().all(OutboxRecord::is_text) {
             return Err(js::refusal(
@@ -73,7 +73,9 @@ pub enum Verdict {
     /// The response decides, by the rules in `docs/browser/outbox.md`. They also cover redirects,
     /// login pages and `Retry-After`.
     Response(Response),
-    /// The status and the body that another HTTP client has got decide, by the same rules.
+    /// The status and the body that another HTTP client has got decide. The outbox then sees no
+    /// redirect, `Content-Type` or `Retry-After`, so a login page with status 200 would count as
+    /// delivered. Return [`Retry`](Self::Retry) after a redirect or for an HTML page.
     Status(u16, String),
 }
 
