@@ -1,5 +1,6 @@
 // Tables with an outbox: the order of their changes, conflicts, stuck changes, and other clients of their topics.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { test } from 'node:test'
 import { joinCluster } from '../../../dist/sdk/node.js'
 import { NEVER, leftIn, withCode } from '../../support/apps/outbox.mjs'
@@ -173,6 +174,40 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     await outbox.retry(id)
     return outbox
   })
+
+  for (const [decider, other] of [
+    ['app', 'devtools'],
+    ['devtools', 'app'],
+  ])
+    await scene(`a retry of the ${decider} replaces no row that only the ${other} has shown`, async (app) => {
+      const { t, server, notes } = app
+      const outbox = await withRow(app)
+      const { clusterId } = await cluster.kafka().admin().describeCluster()
+      const channel = new BroadcastChannel(`tabmq outbox devtools 1 ${clusterId}`)
+      defer(t, () => channel.close())
+      async function ask(call, change) {
+        channel.postMessage({ id: call, call, change })
+        const [{ data }] = await once(channel, 'message')
+        return data.result
+      }
+      const viewers = {
+        app: outbox,
+        devtools: { failed: async () => (await ask('changes'))[0], retry: (id) => ask('retry', id) },
+      }
+
+      server.set('notes/7', { title: 'Theirs' })
+      await notes.put('7', { title: 'Mine' })
+      await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+      const [{ id }] = await viewers[decider].failed()
+      server.set('notes/7', { title: 'Theirs again' })
+      server.set('notes/8', {})
+      await until('it is pulled', () => notes.get('8') ?? void outbox.tryNow())
+      await viewers[other].failed()
+      assert.equal(await viewers[decider].retry(id), true)
+      await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+      await outbox.cancel(id)
+      return outbox
+    })
 
   await scene('pages without a feed delete the rows that they lack, but none that is sent meanwhile', async (app) => {
     const { server, notes } = app

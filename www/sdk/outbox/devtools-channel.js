@@ -2,7 +2,7 @@
 import { randomText } from '../platform/index.js'
 import { plainError } from './errors.js'
 
-/** @import { Upstream, UpstreamError } from '../index.js' */
+/** @import { FailedRecord, Upstream, UpstreamError } from '../index.js' */
 /** @import { Call, Reply, WaitingRecord } from './devtools-messages.js' */
 
 /** The most changes in each list, and the most bytes of a value or characters of an error's body. */
@@ -30,14 +30,16 @@ const shownChange = ({ id, topic, tries, key, value, base, error }) => ({
 })
 
 /**
- * @param {Pick<Upstream, 'topics' | 'getSnapshot' | 'failed' | 'tryNow' | 'retry' | 'cancel'>} outbox
+ * @param {Pick<Upstream, 'topics' | 'getSnapshot' | 'tryNow'>} outbox
  * @param {object} parts
  * @param {string} parts.clusterId
+ * @param {(limit: number) => Promise<FailedRecord[]>} parts.failed
  * @param {(limit: number) => Promise<WaitingRecord[]>} parts.waiting
+ * @param {(id: unknown, action: 'retry' | 'cancel') => Promise<boolean>} parts.decide
  * @param {AbortSignal} parts.stopped
  * @param {AbortSignal} parts.closed stands for the cluster
  */
-export function answerDevtools(outbox, { clusterId, waiting, stopped, closed }) {
+export function answerDevtools(outbox, { clusterId, failed, waiting, decide, stopped, closed }) {
   if (!globalThis.BroadcastChannel) return
   const channel = new BroadcastChannel(`tabmq outbox devtools 1 ${clusterId}`)
   const from = randomText()
@@ -46,15 +48,15 @@ export function answerDevtools(outbox, { clusterId, waiting, stopped, closed }) 
 
   const calls = {
     tryNow: outbox.tryNow,
-    retry: outbox.retry,
-    cancel: outbox.cancel,
+    retry: (/** @type {unknown} */ id) => decide(id, 'retry'),
+    cancel: (/** @type {unknown} */ id) => decide(id, 'cancel'),
     state() {
       if (state !== (state = outbox.getSnapshot())) version++
       const error = state.error && shownError(state.error)
       return { ...state, error, version, topics: outbox.topics, isStopped: stopped.aborted }
     },
     async changes() {
-      const lists = await Promise.all([outbox.failed({ limit: LIST_MAX }), waiting(LIST_MAX)])
+      const lists = await Promise.all([failed(LIST_MAX), waiting(LIST_MAX)])
       return lists.map((list) => list.map(shownChange))
     },
   }

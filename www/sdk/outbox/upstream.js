@@ -20,14 +20,16 @@ import { after } from './timer.js'
 const FLUSH = { timeout: whole(1, Number.MAX_SAFE_INTEGER), signal: abortSignal }
 const LIST = { limit: whole(0, Number.MAX_SAFE_INTEGER) }
 
+/** @typedef {'app' | 'devtools'} Viewer who lists the failed changes, and decides on what it has seen */
+
 /**
  * @typedef {object} Engine
  * @property {() => Promise<void>} start resolves when this tab sends, or waits to take the place of the one that does
  * @property {(reason: WakeReason) => void} wake
  * @property {(ended: AbortSignal) => Promise<void>} flush
- * @property {(limit: number | undefined) => Promise<FailedRecord[]>} failed
+ * @property {(limit: number | undefined, viewer: Viewer) => Promise<FailedRecord[]>} failed
  * @property {(limit: number) => Promise<import('./devtools-messages.js').WaitingRecord[]>} waiting the first ones
- * @property {(id: string, action: 'retry' | 'cancel') => Promise<boolean>} decide
+ * @property {(id: string, action: 'retry' | 'cancel', viewer: Viewer) => Promise<boolean>} decide
  * @property {() => void} abandon ends the running requests, and stores nothing more
  * @property {() => Promise<void>} stop follows the abort of the host's signal
  */
@@ -144,8 +146,14 @@ export class Upstream {
     this.#tellOtherTabs = connectTabs({ clusterId, topics }, (message) => this.#heard(message), signal)
     this.#tellOtherTabs({ asksForError: true })
     onReturn(() => this.#wakeAll('return'), signal)
-    const waiting = (/** @type {number} */ limit) => this.#ask((engine) => engine.waiting(limit))
-    answerDevtools(this, { clusterId, waiting, stopped: signal, closed: this.#cluster.closed })
+    answerDevtools(this, {
+      clusterId,
+      failed: (limit) => this.#ask((engine) => engine.failed(limit, 'devtools')),
+      waiting: (limit) => this.#ask((engine) => engine.waiting(limit)),
+      decide: (id, action) => this.#decide(id, action, 'devtools'),
+      stopped: signal,
+      closed: this.#cluster.closed,
+    })
     if (pull) {
       const polls = setInterval(() => isVisible() && this.#wakeAll('poll'), pullInterval)
       signal.addEventListener('abort', () => clearInterval(polls))
@@ -311,22 +319,23 @@ export class Upstream {
   /** @type {Api['failed']} */
   failed = async (options = {}) => {
     const { limit } = check(options, LIST)
-    return this.#ask((engine) => engine.failed(limit))
+    return this.#ask((engine) => engine.failed(limit, 'app'))
   }
 
   /** @type {Api['retry']} */
-  retry = (id) => this.#decide(id, 'retry')
+  retry = (id) => this.#decide(id, 'retry', 'app')
 
   /** @type {Api['cancel']} */
-  cancel = (id) => this.#decide(id, 'cancel')
+  cancel = (id) => this.#decide(id, 'cancel', 'app')
 
   /**
    * @param {unknown} id
    * @param {'retry' | 'cancel'} action
+   * @param {Viewer} viewer
    */
-  async #decide(id, action) {
+  async #decide(id, action, viewer) {
     if (typeof id !== 'string') throw new TabmqOptionError('id', 'must be the id of a record')
-    return this.#ask((engine) => engine.decide(id, action))
+    return this.#ask((engine) => engine.decide(id, action, viewer))
   }
 
   /** @param {unknown} [cause] */

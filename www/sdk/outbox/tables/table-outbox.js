@@ -12,7 +12,7 @@ import { rowOf } from './sender.js'
 import { Tables } from './tables.js'
 import { Term } from './term.js'
 
-/** @import { Engine, Host } from '../upstream.js' */
+/** @import { Engine, Host, Viewer } from '../upstream.js' */
 
 /** How long a stop waits for the running request, in ms. It can't wait for its end, because that may await the stop. */
 const STOP_MS = 2000
@@ -40,10 +40,11 @@ export class TableOutbox {
   #seen = new Map()
 
   /**
-   * The server's rows that `failed` has last shown, by id. A retry must replace no row that the user has not seen.
-   * @type {Map<string, import('../../kafka/table/encoding.js').Packed>}
+   * The server's rows that `failed` has last shown to each viewer, by id. A retry must replace no row that its viewer
+   * has not seen.
+   * @type {Record<Viewer, Map<string, import('../../kafka/table/encoding.js').Packed>>}
    */
-  #shownRows = new Map()
+  #shownRows = { app: new Map(), devtools: new Map() }
 
   /** How often changes were deleted with their topic, and how many of those a flush has told. */
   #losses = 0
@@ -178,11 +179,12 @@ export class TableOutbox {
   }
 
   /** @type {Engine['failed']} */
-  async failed(limit) {
+  async failed(limit, viewer) {
     await this.#tables.journal.catchUp(this.#host.signal)
     const items = this.#tables.failed.slice(0, limit)
-    for (const id of this.#shownRows.keys()) if (!this.#tables.find(id)?.change.error) this.#shownRows.delete(id)
-    for (const item of items) this.#shownRows.set(item.change.id, rowOf(item))
+    for (const shown of Object.values(this.#shownRows))
+      for (const id of shown.keys()) if (!this.#tables.find(id)?.change.error) shown.delete(id)
+    for (const item of items) this.#shownRows[viewer].set(item.change.id, rowOf(item))
     return items.map((item) => ({
       ...upstreamRecordOf(item, rowOf(item)),
       error: errorOf(item.change.error ?? { message: '' }),
@@ -197,14 +199,14 @@ export class TableOutbox {
   }
 
   /** @type {Engine['decide']} */
-  async decide(change, action) {
+  async decide(change, action, viewer) {
     const { journal, replicas } = this.#tables
     await Promise.all(replicas.map((replica) => replica.catchUp(this.#host.signal, 'lastStable')))
     const item = this.#tables.find(change)
     if (!item?.change.error) return false
     const { topic } = item.table.binding
-    const shown = this.#shownRows.get(change)
-    this.#shownRows.delete(change)
+    const shown = this.#shownRows[viewer].get(change)
+    this.#shownRows[viewer].delete(change)
     const base = action === 'cancel' ? null : shown === undefined ? rowOf(item) : shown
     const { id, text } = eventText({ type: 'decide', topic, change, action, base })
     await journal.append(text)
