@@ -20,11 +20,12 @@ function Add({ label, onAdd }) {
   )
 }
 
-function Controls({ table, id, canDelete = true }) {
+function Controls({ table, id, shown, canDelete = true }) {
   const status = table.status(id)
   function rename() {
-    const title = prompt('Title', table.get(id).title)
-    if (title) table.update(id, (row) => ({ ...row, title }))
+    const title = prompt('Title', shown.title)
+    // Another tab may have deleted the row meanwhile.
+    if (title) table.update(id, (row = shown) => ({ ...row, title }))
   }
   return (
     <>
@@ -38,13 +39,13 @@ function Controls({ table, id, canDelete = true }) {
 }
 
 function Todo({ todos, id, todo }) {
-  const tick = () => todos.update(id, (row) => ({ ...row, isDone: !todo.isDone }))
+  const tick = () => todos.update(id, (row = todo) => ({ ...row, isDone: !todo.isDone }))
   return (
     <li className="line">
       <label>
         <input type="checkbox" checked={todo.isDone} onChange={tick} /> {todo.title}
       </label>
-      <Controls table={todos} id={id} />
+      <Controls table={todos} id={id} shown={todo} />
     </li>
   )
 }
@@ -59,11 +60,11 @@ export default function Lists({ lists, todos }) {
   const byList = Map.groupBy(todoRows, ([, todo]) => todo.list)
   return (
     <>
-      {listRows.map(([list, { title }]) => (
-        <section key={list} aria-label={title}>
+      {listRows.map(([list, row]) => (
+        <section key={list} aria-label={row.title}>
           <header className="line">
-            <h2>{title}</h2>
-            <Controls table={lists} id={list} canDelete={!byList.has(list)} />
+            <h2>{row.title}</h2>
+            <Controls table={lists} id={list} shown={row} canDelete={!byList.has(list)} />
           </header>
           <ul>
             {byList.get(list)?.map(([id, todo]) => (

@@ -3,10 +3,10 @@ import { logIn } from './session.js'
 
 const changes = (count) => (count === 1 ? '1 change' : `${count} changes`)
 
-/** A refusal is an error too, but its failed change shows it. */
 function problemOf(error) {
   if (error?.status === 401) return 'Please log in again.'
-  if (error && (!error.status || error.status >= 500)) return "The server can't be reached."
+  if (error?.status >= 500) return "The server can't be reached."
+  if (error) return `Can't sync (${error.message}).`
 }
 
 function summaryOf({ waiting, failed, error }) {

@@ -78,11 +78,12 @@ export function createApi(file) {
     const { pathname, searchParams } = new URL(request.url, 'http://localhost')
     const session = headers.cookie?.match(/(?:^|; )session=([^;]*)/)?.[1]
     if (method === 'POST' && pathname === '/api/login') return logIn(await bodyOf(request))
-    if (method === 'POST' && pathname === '/api/logout') return logOut(session)
 
-    // All tabs share the cookie, so X-User says whose change this is.
+    // All tabs share the cookie, so X-User says whose request this is.
     const user = sessions.get(session)
-    if (!user || (headers['x-user'] ?? user) !== user) return refusal(401, 'Please log in.')
+    const isOtherUser = user && (headers['x-user'] ?? user) !== user
+    if (method === 'POST' && pathname === '/api/logout') return isOtherUser ? { status: 204 } : logOut(session)
+    if (!user || isOtherUser) return refusal(401, 'Please log in.')
     if (method === 'GET' && pathname === '/api/changes') return feed(Number(searchParams.get('since')) || 0)
 
     const [, topic, key] = pathname.match(/^\/api\/(lists|todos)\/([^/]+)$/)?.map(decodeURIComponent) ?? []

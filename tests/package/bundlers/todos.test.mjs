@@ -236,4 +236,19 @@ test('every tab shows conflicts, asks for a login, and is cleared at the logout'
   await enter(first, 'Your name', 'Ann')
   await becomes(() => shownIn(first), agreed)
   await says(first, SYNCED)
+
+  // Ann's logout in her old tab leaves Bob logged in.
+  await enter(second, 'Your name', 'Bob')
+  await becomes(() => shownIn(second), agreed)
+  const ended = first.waitForResponse('**/api/logout')
+  await press(first, 'Log out')
+  await ended
+  await second.reload()
+  await add(second, 'Tea')
+  await becomes(app.lines, [...agreed, 'Tea'])
+  await says(second, SYNCED)
+
+  await context.setOffline(true)
+  await press(second, 'Log out')
+  await second.getByRole('alert').getByText('has not ended your session').waitFor()
 })
