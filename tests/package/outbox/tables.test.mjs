@@ -67,6 +67,16 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     return outbox
   })
 
+  await scene('outboxes that start together send the earlier writes', async ({ server, start, notes }) => {
+    await notes.put('7', { title: 'Tea' })
+    // The group rebalances before the table is bound.
+    cluster.injectFault({ api: 'CreateTopics', topic: '__changes', delayMs: 300, count: 2 })
+    const [outbox] = await Promise.all([start(), start()])
+    await outbox.flush()
+    assert.deepEqual(server.applied, ['notes/7'])
+    return outbox
+  })
+
   await scene('each edit rests on the answer to the one before it', async (app) => {
     const { server, notes } = app
     const outbox = await withRow(app)

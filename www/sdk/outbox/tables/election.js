@@ -38,7 +38,8 @@ export class Election {
   /** @param {AbortSignal} signal */
   async join(signal) {
     const joins = this.#members.map(async ({ topic, consumer }) => {
-      await consumer.subscribe({ topic })
+      // A rebalance commits where a new group starts, and the records before a commit count as sent.
+      await consumer.subscribe({ topic, fromBeginning: true })
       if (signal.aborted) return
       await consumer.run({ autoCommit: false, eachBatch: async ({ pause }) => void pause() })
       if (!signal.aborted) consumer.pause([{ topic }])
