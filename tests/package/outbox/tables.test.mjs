@@ -278,6 +278,22 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     return outbox
   })
 
+  await scene("a pull that is under way doesn't change the base of a producer's record", async (app) => {
+    const { server, kafka, notes } = app
+    const outbox = await withRow(app)
+    server.set('notes/7', { title: 'Theirs' })
+    server.beforePull = async () => {
+      server.beforePull = () => undefined
+      await kafka.producer().send({ topic: 'notes', messages: [{ key: '7', value: '{"title":"Mine"}' }] })
+    }
+    outbox.tryNow()
+    await until('it is sent', () => server.requests.length > 0)
+    assert.equal(server.requests[0].base.json().title, 'Tea')
+    await until('it has failed', () => notes.status('7') === 'failed')
+    await outbox.cancel((await outbox.failed())[0].id)
+    return outbox
+  })
+
   await scene('updates of several tabs lose nothing, and all tabs know why the server refuses', async (app) => {
     const { t, server, start, notes } = app
     const tab = await joinCluster(await cluster.ui())

@@ -32,9 +32,10 @@ const STEP_LENGTH = 4 << 20
  * @param {Host} host
  * @param {Tables} tables
  * @param {AbortSignal} signal
+ * @param {{ turns: Tables['turns'] }} [chain] follows its steps, unless another sender's comes between
  * @returns {Promise<(topic: string, key: string) => Packed | undefined>} gives a key's first server's row in it
  */
-export async function absorb(host, tables, signal) {
+export async function absorb(host, tables, signal, chain) {
   /** @type {Map<string, Packed>} */
   const firstRows = new Map()
   for (;;) {
@@ -46,6 +47,7 @@ export async function absorb(host, tables, signal) {
 
     const { actions, count } = actionsFor(host, tables, records)
     if (actions.length > 0 && !(await tables.step(actions, turns))) continue
+    if (chain && String(chain.turns) === String(turns)) chain.turns = tables.turns
     for (const { topic, record } of records.slice(0, count))
       if (record.kind === 'row' && !firstRows.has(`${topic} ${record.key}`))
         firstRows.set(`${topic} ${record.key}`, record.value)

@@ -125,7 +125,7 @@ export class Puller {
   async run() {
     const { host, tables, hold, signal, showError } = this.#parts
     await absorb(host, tables, signal)
-    const { turns } = tables
+    const chain = { turns: tables.turns }
     const cursors = this.#cursors
     const wakes = this.#wakes
     this.#isWanted &&= this.#hasMore
@@ -138,8 +138,10 @@ export class Puller {
         hold.extend(result.waitMs ?? 0)
         throw result.error
       }
+      // What was written meanwhile rests on the rows before this page.
+      await absorb(host, tables, signal, chain)
       const actions = tables.areBound ? this.#actionsFor(result, cursors) : undefined
-      if (actions && (actions.length === 0 || (await tables.step(actions, turns)))) page = result
+      if (actions && (actions.length === 0 || (await tables.step(actions, chain.turns)))) page = result
       this.#failures = 0
       this.error = null
     } catch (error) {
