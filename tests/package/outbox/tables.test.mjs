@@ -294,6 +294,18 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     return outbox
   })
 
+  await scene('a repeated answer brings no new row back that was deleted since', async ({ server, start, notes }) => {
+    const outbox = await start({ retry: NEVER })
+    server.before = (record) => (server.apply(record), 504)
+    await notes.put('7', { title: 'Mine' })
+    await until('its response is lost', () => outbox.getSnapshot().failing === 1)
+    server.set('notes/7', null)
+    server.set('notes/8', {})
+    await until('the deletion is pulled', () => notes.get('8') ?? void outbox.tryNow())
+    server.before = () => undefined
+    return outbox
+  })
+
   await scene('updates of several tabs lose nothing, and all tabs know why the server refuses', async (app) => {
     const { t, server, start, notes } = app
     const tab = await joinCluster(await cluster.ui())

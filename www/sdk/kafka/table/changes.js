@@ -13,6 +13,7 @@ const SMALL_STEP = 2 ** -20
  * What a sender does. The second item is the table's name.
  * @typedef {['advance', string, positions: number[]]
  *   | ['row', string, key: string, value?: Packed]
+ *   | ['gone', string, key: string]
  *   | ['take', string, change: Written]
  *   | ['place', string, id: string, offset: number]
  *   | ['release', string, key: string]
@@ -138,6 +139,7 @@ export class Changes {
       const table = /** @type {TableChanges} */ (this.tables.get(action[1]))
       if (action[0] === 'advance') table.binding.positions = action[2]
       else if (action[0] === 'row') table.setRow(action[2], action[3])
+      else if (action[0] === 'gone') table.noteDeletion(action[2])
       else if (action[0] === 'take') this.#take(tables, table, action[2])
       else if (action[0] === 'release') table.release(action[2])
       else if (action[0] === 'cursor') table.cursor = action[2]

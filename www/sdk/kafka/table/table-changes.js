@@ -26,6 +26,7 @@ const RECENT_MAX = 256
  * @property {PlainError | undefined} [error] set while it is failed
  * @property {boolean | undefined} [isCorrection] it has replaced a failed change
  * @property {number | undefined} [otherPlace] a correction's own place, or the failed change's once it has gone back
+ * @property {boolean | undefined} [isOverDeletion] a pull has brought a deletion of its row
  * @property {PlainError | undefined} [lastRefusal] set while it is sent once more after a correction
  *
  * @typedef {Written & Standing} Change
@@ -279,6 +280,11 @@ export class TableChanges {
     else if (first.base === undefined) first.base = entry.server
     if (first?.error) this.failuresVersion++
     this.touched.add(key)
+  }
+
+  /** @param {string} key */
+  noteDeletion(key) {
+    for (const change of this.entries.get(key)?.changes ?? []) change.isOverDeletion = true
   }
 
   /** @param {string} key */

@@ -207,9 +207,12 @@ export class Puller {
       for (const [key, value] of unlisted?.get(topic) ?? []) if (value === knownRow(replica, key)) pulled.set(key, null)
 
       for (const [key, value] of pulled) {
-        if (value === knownRow(replica, key)) continue
-        actions.push(['row', topic, key, value])
-        isUnderChange ||= Boolean(table?.entries.get(key)?.changes.length)
+        const hasChange = Boolean(table?.entries.get(key)?.changes.length)
+        if (value !== knownRow(replica, key)) actions.push(['row', topic, key, value])
+        // The deleted row may be that of a change whose response was lost, so it is news even if none was known.
+        else if (value === null && hasChange && !unlisted) actions.push(['gone', topic, key])
+        else continue
+        isUnderChange ||= hasChange
       }
     }
 

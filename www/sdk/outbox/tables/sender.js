@@ -134,7 +134,9 @@ export class Sender {
     const { send, timeout } = host.options
     const records = batch.map((item) => upstreamRecordOf(item, item.table.baseOf(item.change)))
     const sent = batch.map(({ table, change: { id, key } }) => ({ topic: table.binding.topic, id, key }))
-    const isOverRow = batch.some(({ table, change }) => rowOf({ table, change }) !== table.baseOf(change))
+    const isOverRow = batch.some(
+      ({ table, change }) => change.isOverDeletion || rowOf({ table, change }) !== table.baseOf(change),
+    )
     const { writeCount } = tables
     const wasOffline = network.track()
     const ending = new AbortController()
