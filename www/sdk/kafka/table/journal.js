@@ -194,10 +194,16 @@ export class Journal {
 
   /**
    * Resolves when the state has all events that were stored before the call.
-   * @param {AbortSignal} waiting
+   * @param {AbortSignal} [waiting]
    */
-  catchUp(waiting) {
-    return this.#follower.catchUp(waiting)
+  async catchUp(waiting) {
+    // A reader whose next events were deleted stands at the checkpoint before it has read that. So it asks once more.
+    for (let last; ;) {
+      await this.#follower.catchUp(waiting)
+      const position = this.#follower.reader?.position(0) ?? -1
+      if (position <= this.fold.next || position === last) return
+      last = position
+    }
   }
 
   /**
@@ -209,10 +215,8 @@ export class Journal {
     const messages = [{ partition: 0, value: text }]
     const [{ baseOffset }] = await this.producer.send({ topic: CHANGES_TOPIC, messages })
     const offset = Number(baseOffset)
-    const catchUp = () => this.#follower.catchUp()
-    await (reader?.topicId && reader.isLoaded
-      ? reader.reach([{ partition: 0, offset: offset + 1 }]).catch(catchUp)
-      : catchUp())
+    if (reader?.topicId && reader.isLoaded) await reader.reach([{ partition: 0, offset: offset + 1 }]).catch(() => {})
+    if (this.fold.next <= offset || !reader?.topicId || reader.hasEnded) await this.catchUp()
     return offset
   }
 
