@@ -68,6 +68,16 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     return outbox
   })
 
+  await scene('outboxes that start together send the earlier writes', async ({ server, start, notes }) => {
+    await notes.put('7', { title: 'Tea' })
+    // The group rebalances before the table is bound.
+    cluster.injectFault({ api: 'CreateTopics', topic: '__changes', delayMs: 300, count: 2 })
+    const [outbox] = await Promise.all([start(), start()])
+    await outbox.flush()
+    assert.deepEqual(server.applied, ['notes/7'])
+    return outbox
+  })
+
   await scene('each edit rests on the answer to the one before it', async (app) => {
     const { server, notes } = app
     const outbox = await withRow(app)
@@ -299,6 +309,34 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     server.set('notes/7', { title: 'Theirs' })
     server.set('notes/8', {})
     await until('theirs is pulled', () => notes.get('8') ?? void outbox.tryNow())
+    server.before = () => undefined
+    return outbox
+  })
+
+  await scene("a pull that is under way doesn't change the base of a producer's record", async (app) => {
+    const { server, kafka, notes } = app
+    const outbox = await withRow(app)
+    server.set('notes/7', { title: 'Theirs' })
+    server.beforePull = async () => {
+      server.beforePull = () => undefined
+      await kafka.producer().send({ topic: 'notes', messages: [{ key: '7', value: '{"title":"Mine"}' }] })
+    }
+    outbox.tryNow()
+    await until('it is sent', () => server.requests.length > 0)
+    assert.equal(server.requests[0].base.json().title, 'Tea')
+    await until('it has failed', () => notes.status('7') === 'failed')
+    await outbox.cancel((await outbox.failed())[0].id)
+    return outbox
+  })
+
+  await scene('a repeated answer brings no new row back that was deleted since', async ({ server, start, notes }) => {
+    const outbox = await start({ retry: NEVER })
+    server.before = (record) => (server.apply(record), 504)
+    await notes.put('7', { title: 'Mine' })
+    await until('its response is lost', () => outbox.getSnapshot().failing === 1)
+    server.set('notes/7', null)
+    server.set('notes/8', {})
+    await until('the deletion is pulled', () => notes.get('8') ?? void outbox.tryNow())
     server.before = () => undefined
     return outbox
   })
