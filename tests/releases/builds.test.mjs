@@ -216,6 +216,23 @@ test('0.9.0 refuses a snapshot of a cluster with an authorizer and no ACLs, and 
   assert.deepEqual(await cluster.kafka().admin().listTopics(), ['mine'])
 })
 
+test('0.9.0 refuses the snapshot and the commits of a synced table', async (t) => {
+  const dataDir = scratch(t)
+  const current = await open(t, { dataDir, brokers: 1, config: {} })
+  const outbox = await current.upstream({ topics: ['notes'], send: () => true })
+  await current.kafka().table({ topic: 'notes' }).put('7', 'Tea')
+  await outbox.flush()
+  await outbox.stop()
+  const file = await current.snapshot()
+  await current.close()
+
+  const { createCluster } = await import(pathToFileURL(`${buildOf('9ff9baa2')}/sdk/node.js`).href)
+  const cluster = await createCluster({ dataDir })
+  defer(t, () => cluster.close())
+  await assert.rejects(cluster.restore(file, { reset: true }), /made by a newer version of tabmq/)
+  await assert.rejects(cluster.upstream({ topic: 'notes', send: assert.fail }), /has version 3, and this tabmq reads/)
+})
+
 test('the demo runs in the tab that takes the playground over', async (t) => {
   const site = await startRelease(t, buildOf(RELEASES.at(-1)))
   const browser = await openChromium(t)

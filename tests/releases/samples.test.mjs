@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { Partitioners } from 'kafkajs'
 import { defer, kafkajs, sendTo } from '../support/node.mjs'
 import { since } from '../support/storage/releases.mjs'
+import { sinceJournal } from './outbox-differences.mjs'
 import { ACLS } from './pages/acls.js'
 import { PLACES, openSample, pathOf, readSample } from './samples.mjs'
 
@@ -13,7 +14,8 @@ const LONG = { timeout: 300_000 }
 for (const commit of since('9ff9baa2'))
   for (const place of PLACES) {
     test(`the tables and outboxes in the ${place} of ${commit} show and send what they did there`, LONG, async (t) => {
-      const expected = JSON.parse(readFileSync(pathOf(commit, 'outboxes', `${place}.expected.json`), 'utf8'))
+      const released = JSON.parse(readFileSync(pathOf(commit, 'outboxes', `${place}.expected.json`), 'utf8'))
+      const expected = commit === '9ff9baa2' ? sinceJournal(released, place) : released
 
       assert.deepEqual(await readSample(t, { commit, name: 'outboxes', place }), expected)
     })

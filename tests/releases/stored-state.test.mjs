@@ -20,8 +20,8 @@ mirror.CLUSTER.copied.TOPIC_ID [{"topic":"copied","partitions":[{"partition":0,"
 mirror.CLUSTER.copied.TOPIC_ID [{"topic":"copied","partitions":[{"partition":0,"offset":"6","metadata":null}]}]
 `,
 }
-const NEWER = '{"version":3,"accepted":[[0,3]]}'
-const REFUSAL = /has version 3, and this tabmq reads up to version [12]\. Update tabmq, or reload the page/
+const NEWER = '{"version":4,"accepted":[[0,3]]}'
+const REFUSAL = /has version 4, and this tabmq reads up to version [13]\. Update tabmq, or reload the page/
 
 /** @typedef {import('../support/apps/outbox.mjs').Cluster} Cluster */
 

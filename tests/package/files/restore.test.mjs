@@ -163,7 +163,7 @@ test('a file that lacks a part, or differs from its manifest, is refused, also i
     [first({ records: 4 }), /records: .* t: 4 ≠ 3/],
     [first({ bytes: 1 }), /bytes: .* t: 1 ≠ \d+/],
     [(manifest) => manifest.topics[0].partitions.pop(), /partitions: .* t: 1 ≠ 2/],
-    [(manifest) => Object.assign(manifest, { version: 11, news: true }), /version: made by a newer version/],
+    [(manifest) => Object.assign(manifest, { version: 12, news: true }), /version: made by a newer version/],
     ...[0, '3', null, 1.5].map((version) => [
       (manifest) => (manifest.version = version),
       /version: missing or invalid/,

@@ -131,7 +131,7 @@ test('a file that is wrong is refused whole, and says where', async (t) => {
   for (const [what, given, message] of /** @type {const} */ ([
     ['no .zip', file.slice(0, 100), /not a \.zip, or cut short/],
     ['a record that was changed', zipSync({ ...files, [log]: changed }), /^topics\/orders\/orders-0\/0+\.log/],
-    ['a newer version', withManifest({ version: 11 }), /^manifest\.json: version: made by a newer version of tabmq/],
+    ['a newer version', withManifest({ version: 12 }), /^manifest\.json: version: made by a newer version of tabmq/],
     ['no topics', withManifest({ topics: 'orders' }), /^manifest\.json: topics: missing or invalid/],
     ['a file of no topic', zipSync({ ...files, 'notes.txt': strToU8('hi') }), /^notes\.txt: belongs to no topic/],
     ['a text', 'file', /^file: must be a Uint8Array/],

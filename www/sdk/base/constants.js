@@ -52,6 +52,8 @@ export const SCHEMAS_TOPIC = '_schemas'
 export const UPSTREAM_HEADER = '__upstream'
 /** The journal of the changes that outboxes have yet to deliver for tables: see docs/dev/sync.md. */
 export const CHANGES_TOPIC = '__changes'
+/** The topics that are internal, although the brokers don't know it. */
+export const JOURNAL_TOPICS = [JOURNAL_TOPIC, CHANGES_TOPIC]
 /** The property of a cluster through which tabmq/amqp uses it: see tabs/queue-link.js. */
 export const QUEUE_LINK = Symbol.for('tabmq.queueLink')
 /** The property of queues, and of a lent client, through which tabmq/jobs uses them. */
@@ -84,5 +86,7 @@ export const BROKERS_TOPICS = ['__cluster_metadata', '__consumer_offsets', '__tr
 export const TABLE_MARK = 'internal.table'
 /** The topic config with which an outbox of 0.9.0 has held back compaction. Only tabmq's brokers know it. */
 export const COMPACTION_LIMIT = 'internal.compaction.limit'
+/** The version of the metadata that the outbox of a table commits: see outbox/progress.js. */
+export const TABLE_COMMIT_VERSION = 3
 /** The group in which the outbox of a topic commits. @param {string} topic */
 export const outboxGroupOf = (topic) => `upstream.${topic}`

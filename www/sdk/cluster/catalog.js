@@ -2,6 +2,7 @@
 // that owns the cluster writes it.
 import { beginOwnership, deleteDatabase, readCatalog, reclaimSpace, writeCatalog } from '../tabmq.js'
 import {
+  DATABASE_VERSION,
   KafkaJSNonRetriableError,
   TabmqOptionError,
   TabmqReloadError,
@@ -228,7 +229,7 @@ export class Catalog {
     if (epoch !== null) {
       const text = JSON.stringify({ ...catalog, checksum: checksumOf(catalog) })
       const write = () => writeCatalog(`tabmq/${this.#name}`, text, epoch)
-      await withRoom(this.#name, write).catch(storageRefused)
+      await withRoom(this.#name, write).catch((error) => storageRefused(this.#name, error))
     }
     this.#folder?.save(catalog)
     this.#stored = catalog
@@ -244,7 +245,7 @@ export async function nextEpoch(name) {
   warnOfWipe(name)
   await checkUpgradable(name)
   await loadCatalog(name)
-  return withRoom(name, () => beginOwnership(`tabmq/${name}`)).catch(storageRefused)
+  return withRoom(name, () => beginOwnership(`tabmq/${name}`)).catch((error) => storageRefused(name, error))
 }
 
 /**
@@ -253,7 +254,8 @@ export async function nextEpoch(name) {
  * @returns {Promise<StoredCatalog | null>}
  */
 async function loadCatalog(name) {
-  return parseCatalog(name, await withRoom(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused))
+  const text = await withRoom(name, () => readCatalog(`tabmq/${name}`)).catch((error) => storageRefused(name, error))
+  return parseCatalog(name, text)
 }
 
 /**
@@ -464,14 +466,25 @@ export const notDeleted = (whose) =>
   )
 
 /**
- * @param {any} error
- * @returns {never}
+ * True if the browser lists the catalog's database with a version that this tabmq can't open.
+ * @param {string} name
  */
-function storageRefused(error) {
+async function hasNewerDatabase(name) {
+  const listed = async () => indexedDB.databases()
+  const databases = await within(ANSWER_WAIT_MS, listed(), Error).catch(() => [])
+  return databases.some((database) => database.name === `tabmq/${name}` && Number(database.version) > DATABASE_VERSION)
+}
+
+/**
+ * @param {string} name
+ * @param {any} error
+ * @returns {Promise<never>}
+ */
+async function storageRefused(name, error) {
   if (error instanceof TabmqStartError) throw error
   if (isStorageLost(error)) throw new TabmqReloadError({ cause: error })
   if (error?.coded?.code === 'ownerFenced') throw new TabmqStartError(error.coded)
-  if (/written by a newer version/.test(error?.message)) throw newerVersionError(error.message, error)
+  if (await hasNewerDatabase(name)) throw newerVersionError(error.message, error)
   throw new TabmqStartError(
     coded('storageRefused', 'The browser refuses storage (private mode, or no space left): {cause}', { cause: error }),
     { cause: error },

@@ -3,6 +3,7 @@ import {
   ConfigResourceTypes,
   ConfigSource,
   JOURNAL_TOPIC,
+  JOURNAL_TOPICS,
   KafkaJSTimeout,
   SCHEMAS_TOPIC,
   coded,
@@ -154,7 +155,7 @@ export class Reset {
   /** @param {number} id */
   async #topicsOf(id) {
     return (await this.#adminOf(id).describeTopics()).topics.filter(
-      ({ internal, name }) => !internal || name === JOURNAL_TOPIC,
+      ({ internal, name }) => !internal || JOURNAL_TOPICS.includes(name),
     )
   }
 

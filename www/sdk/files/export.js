@@ -1,5 +1,5 @@
 // Reads a topic as Kafka's own files, while clients write to it and brokers compact and trim it.
-import { ConfigResourceTypes, JOURNAL_TOPIC, KafkaJSError, KafkaJSTimeout, check, coded } from '../base/index.js'
+import { ConfigResourceTypes, JOURNAL_TOPICS, KafkaJSError, KafkaJSTimeout, check, coded } from '../base/index.js'
 import { asking } from '../platform/index.js'
 import { merged, warnOfHoles } from './holes.js'
 import { COMMON, TIMEOUT_MS, checkName, joined, withClients } from './topic-files.js'
@@ -104,7 +104,7 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
     const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: topic }] })
     const configs = Object.fromEntries(resources[0].configEntries.map((entry) => [entry.configName, entry.configValue]))
     const fileBytes = Math.min(Number(configs['segment.bytes'] ?? SEGMENT_BYTES_DEFAULT), fileBytesMax)
-    const isTable = topic === JOURNAL_TOPIC || Boolean(configs['cleanup.policy']?.includes('compact'))
+    const isTable = JOURNAL_TOPICS.includes(topic) || Boolean(configs['cleanup.policy']?.includes('compact'))
     /** @type {import('./holes.js').Hole[]} */
     const holes = []
     let followedMs = 0

@@ -27,6 +27,9 @@
 //
 // Version 10 also has "hasAuthorizer": true. It is written only for a cluster with an authorizer and without ACLs.
 //
+// Version 11 is written only for a cluster with synced tables. It has "hasAuthorizer" as true or false, and "changesBytes":
+// the size of changes.json, which has their unsent changes (saved-changes.js).
+//
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
 import { JOURNAL_TOPIC, TabmqSnapshotError, aclOf, messageOf } from '../base/index.js'
@@ -34,8 +37,9 @@ import { firstRefusedAcl } from './acl-checks.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
-const VERSION = 10
+const VERSION = 11
 const MANIFEST = 'manifest.json'
+export const CHANGES_FILE = 'changes.json'
 const MANIFEST_BYTES_MAX = 64e6
 const FOLDER = 'topics/'
 /** The fields of a partition and of a group, by version. Later versions have those of 3. */
@@ -53,15 +57,17 @@ const FIELDS = [
  * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
  *   positions: import('./positions.js').Position[], missing?: import('./holes.js').Hole[], outlasted?: string[],
  *   salvaged?: boolean, jobFiles?: JobFile[], acls?: import('../index.js').AclEntry[],
- *   hasAuthorizer?: boolean }} Manifest
+ *   hasAuthorizer?: boolean, changesBytes?: number | undefined }} Manifest
  * @typedef {{ name: string, id: string, token: string, bytes: number }} JobFile
  * @typedef {import('./topic-files.js').Files} Files
  */
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
-export function written({ positions, jobFiles = [], acls = [], hasAuthorizer, ...rest }) {
+export function written({ positions, jobFiles = [], acls = [], hasAuthorizer = false, changesBytes, ...rest }) {
   // ACLs imply an authorizer, so earlier releases can read all other snapshots.
-  const newest = hasAuthorizer && acls.length === 0 && { version: VERSION, hasAuthorizer }
+  const newest = changesBytes
+    ? { version: VERSION, hasAuthorizer, changesBytes }
+    : hasAuthorizer && acls.length === 0 && { version: 10, hasAuthorizer }
   const fields = { format: FORMAT, version: 9, ...rest, positions, jobFiles, acls, ...newest }
   const bytes = new TextEncoder().encode(JSON.stringify(fields, null, 2))
   parseManifest(bytes)
@@ -85,7 +91,8 @@ export function manifestIn(paths) {
 /**
  * Reads the manifest, and returns it with each topic's files, by their path in the topic.
  * @param {Files} files
- * @returns {{ manifest: Manifest, files: Record<string, Files>, jobFiles: import('./job-files.js').SavedJobFile[] }}
+ * @returns {{ manifest: Manifest, files: Record<string, Files>, jobFiles: import('./job-files.js').SavedJobFile[],
+ *   changes: Files[string] | undefined }}
  */
 export function read(files) {
   const found = manifestIn(Object.keys(files))
@@ -103,6 +110,9 @@ export function read(files) {
     taken.add(path)
     return { ...entry, file: files[path] }
   })
+  const changes = manifest.changesBytes ? files[root + CHANGES_FILE] : undefined
+  if (changes?.length !== manifest.changesBytes) throw new TabmqSnapshotError('wrong', { file: root + CHANGES_FILE })
+  if (changes) taken.add(root + CHANGES_FILE)
   for (const [path, bytes] of Object.entries(files)) {
     if (taken.has(path)) continue
     const topic = path.startsWith(root + FOLDER) ? path.slice((root + FOLDER).length).split('/')[0] : ''
@@ -113,7 +123,7 @@ export function read(files) {
     for (const path of discarded) delete byTopic[topic][path]
     if (Object.keys(byTopic[topic]).length === 0) throw failure(topic, 'noFiles', folderOf(topic))
   }
-  return { manifest, files: byTopic, jobFiles }
+  return { manifest, files: byTopic, jobFiles, changes }
 }
 
 /**
@@ -181,6 +191,7 @@ export function parseManifest(bytes) {
     ...since(8, 'jobFiles'),
     ...since(9, 'acls'),
     ...since(10, 'hasAuthorizer'),
+    ...since(11, 'changesBytes'),
   ]
   const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups', ...newer])
   /** The number of partitions of each topic. @type {Map<string, number>} */
@@ -254,7 +265,8 @@ export function parseManifest(bytes) {
   return {
     ...(jobFiles.length > 0 && { jobFiles }),
     ...(acls.length > 0 && { acls }),
-    ...((acls.length > 0 || found.version > 9) && { hasAuthorizer: true }),
+    ...((acls.length > 0 || found.version === 10 || fields.hasAuthorizer) && { hasAuthorizer: true }),
+    ...(found.version > 10 && { changesBytes: whole(fields.changesBytes, 'changesBytes', 1) }),
     ...(fields.salvaged && { salvaged: true }),
     ...(outlasted.length > 0 && { outlasted }),
     name: text(fields.name, 'name'),

@@ -1,6 +1,6 @@
 // Checks in advance for what would make a restore fail while it writes, because by then a reset has deleted the
 // cluster's data.
-import { BROKERS_TOPICS, ConfigResourceTypes, JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
+import { BROKERS_TOPICS, ConfigResourceTypes, JOURNAL_TOPICS, TabmqSnapshotError } from '../base/index.js'
 import { checkRoom, tooLarge } from './room.js'
 
 /** @typedef {import('../tabs/cluster-tab.js').ClusterTab} Cluster */
@@ -148,7 +148,7 @@ async function numericConfig(admin, resource) {
 async function checkCoordinators({ model }, admin) {
   const isRunning = (/** @type {number} */ id) => model.brokers.get(id)?.state === 'running'
   for (const { name, internal, partitions } of (await admin.describeTopics()).topics) {
-    if (!internal || name === JOURNAL_TOPIC) continue
+    if (!internal || JOURNAL_TOPICS.includes(name)) continue
     const minInSync = await numericConfig(admin, {
       type: ConfigResourceTypes.TOPIC,
       name,

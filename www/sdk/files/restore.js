@@ -1,6 +1,7 @@
 // Restores a snapshot whole, or not at all: all files are checked first, and a failure after that is undone.
 import { Renumbering, queuePositionRecord } from '../tabmq.js'
 import {
+  CHANGES_TOPIC,
   ConfigResourceTypes,
   JOURNAL_TOPIC,
   QUEUE_LINK,
@@ -17,7 +18,7 @@ import {
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { entriesIn, unpackInSteps } from '../zip/index.js'
-import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
+import { Admin, EVENT_BYTES_MAX, KEEP, ownConfigs, replicationFactorOf, topicIdOf } from '../kafka/index.js'
 import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
@@ -28,7 +29,9 @@ import { following } from './own-signal.js'
 import { replaceableTopics } from './replaceable-topics.js'
 import { brokersLimit, checkRestorable, runningBrokers } from './restorable.js'
 import { RestoredAcls } from './restored-acls.js'
+import { eventsFor } from './restored-changes.js'
 import { withoutMembers } from './running-app.js'
+import { tablesIn } from './saved-changes.js'
 import { forWasm } from './segments.js'
 import { OPTIONS, snapshotAdmin, withAdmin } from './snapshot.js'
 import { FOREVER, checkFiles, inTurn, neededConfigs, writeTopic } from './topic-files.js'
@@ -124,7 +127,8 @@ export async function restore(cluster, file, given, target) {
 
   /** @param {Parameters<Parameters<typeof withAdmin>[2]>[0]} tools */
   async function run({ admin, signal, tell }) {
-    const { manifest, files, jobFiles } = read(file[FILES] ?? (await unzipped(file, signal)))
+    const { manifest, files, jobFiles, changes } = read(file[FILES] ?? (await unzipped(file, signal)))
+    const tables = changes ? tablesIn(changes, manifest.topics) : []
     const { storedAs } = cluster[QUEUE_LINK]
     const needsFiles = (/** @type {string} */ topic) => topic === JOURNAL_TOPIC && !storedAs && jobFiles.length > 0
     let replaced = resets ? [] : await checkConflicts(admin, manifest)
@@ -179,6 +183,7 @@ export async function restore(cluster, file, given, target) {
           if (journal) await putIntoJournal(cluster, journal, jobFiles, { time: began, signal })
         }
         await writer.positions(manifest.positions, began)
+        await writer.changes(tables)
         await writer.groups(manifest.groups)
         const summary = await writer.finish()
         await commit()
@@ -521,6 +526,44 @@ class RestoreWriter {
         this.#signal.throwIfAborted()
         await producer.send({ topic: JOURNAL_TOPIC, acks: -1, messages: records.splice(-POSITIONS_AT_ONCE) })
       }
+    } finally {
+      await producer.disconnect().catch(() => {})
+    }
+  }
+
+  /**
+   * Binds the restored tables, with their unsent changes. A part of the journal counts only while its topic exists, so
+   * deleting the topics undoes this.
+   * @param {import('../kafka/table/table-changes.js').SavedTable[]} saved
+   */
+  async changes(saved) {
+    if (saved.length === 0) return
+    const tables = await this.#together(saved, async (table, admin) => {
+      const { topic } = table.binding
+      const ranges = await admin.fetchTopicOffsets(topic)
+      /** @type {number[]} */
+      const starts = []
+      /** @type {number[]} */
+      const positions = []
+      for (const { partition, low, high } of ranges) {
+        const position = Number(this.#newOffsets.get(topic)?.(partition, table.binding.positions[partition] ?? 0))
+        starts[partition] = Number(low)
+        // A salvaged topic may lack its end.
+        positions[partition] = Math.max(Number(low), Math.min(position, Number(high)))
+      }
+      return { ...table, binding: { topic, topicId: await topicIdOf(admin, topic), starts, positions } }
+    })
+
+    const configEntries = [...KEEP, { name: 'max.message.bytes', value: String(EVENT_BYTES_MAX) }]
+    const replicationFactor = await replicationFactorOf(this.#admin, saved[0].binding.topic)
+    const topics = [{ topic: CHANGES_TOPIC, numPartitions: 1, replicationFactor, configEntries }]
+    if (await this.#admin.createTopics({ topics }))
+      this.#changes.push([CHANGES_TOPIC, () => this.#admin.deleteTopics({ topics: [CHANGES_TOPIC] })])
+
+    const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer({ bufferMemory: 2 * EVENT_BYTES_MAX })
+    try {
+      const messages = Array.from(eventsFor(tables), (value) => ({ partition: 0, value }))
+      await producer.send({ topic: CHANGES_TOPIC, acks: -1, messages })
     } finally {
       await producer.disconnect().catch(() => {})
     }

@@ -98,9 +98,17 @@ export class SavedPartition {
     try {
       return read()
     } catch (error) {
-      if (error?.at === undefined) throw error
-      const named = JSON.stringify(error).replaceAll(directoryOf(error.file), directoryOf(this.#written[0]))
-      throw new TabmqFileError(JSON.parse(named))
+      throw namedFileError(error, this.#written[0])
     }
   }
+}
+
+/**
+ * An error of a `FilesReader`, which has got the files as those of partition 0.
+ * @param {{ at?: number, file: string }} error
+ * @param {string} path of any file of the real partition
+ */
+export function namedFileError(error, path) {
+  if (error?.at === undefined) return error
+  return new TabmqFileError(JSON.parse(JSON.stringify(error).replaceAll(directoryOf(error.file), directoryOf(path))))
 }

@@ -1,12 +1,15 @@
 // Saves a cluster in one file: topics with their configs and records, how far groups have read, and ACLs. The queues'
 // journal is one of the topics, so a version of tabmq without queues restores it, too. restore.js reads the file.
 import {
+  CHANGES_TOPIC,
+  COMPACTION_LIMIT,
   ConfigResourceTypes,
   JOURNAL_TOPIC,
   KafkaJSError,
   KafkaJSTimeout,
   QUEUE_LINK,
   SCHEMAS_TOPIC,
+  TABLE_MARK,
   TabmqSnapshotError,
   abortSignal,
   check,
@@ -17,16 +20,18 @@ import {
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { ZipWriter, checkCount, checkSize } from '../zip/index.js'
-import { ownConfigs, topicIdOf } from '../kafka/index.js'
+import { isCompacted, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { OUTLASTED, WRITE } from './command-keys.js'
 import { endUnknown, readTopic, warnOfOutlasted } from './export.js'
 import { merged, warnOfHoles } from './holes.js'
 import { configsToSave } from './inherited-configs.js'
 import { JobTokens, saveJobFiles } from './job-files.js'
-import { written } from './manifest.js'
+import { CHANGES_FILE, written } from './manifest.js'
 import { Positions } from './positions.js'
+import { changesFile, isEmptied, readChanges } from './saved-changes.js'
 import { SavedPartition } from './saved-partition.js'
 import { storedAcls } from './stored-acls.js'
+import { TablePartition } from './table-partition.js'
 import { CURRENT, joined } from './topic-files.js'
 import { RESTORE_TOPIC } from './unfinished.js'
 
@@ -115,13 +120,16 @@ function saveCluster(cluster, given, holdQueues, authorizer) {
     const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
     checkNoRestore([...ids.keys()])
     const awaitMarkers = () => markersWritten(admin, signal ?? cluster.closed)
-    // Each part is saved before those that it refers to: offsets, then the journal, then records, then their schemas.
+    // Each part is saved before those that it refers to: offsets, then the journals, then records, then their schemas.
     const groups = await fromAllCoordinators(admin, async () => {
       await awaitMarkers()
       const result = withoutTopicIds(await groupsOf(admin), ids)
       await awaitMarkers()
       return result
     })
+
+    const hasChanges = (await admin.describeTopics()).topics.some(({ name }) => name === CHANGES_TOPIC)
+    const changes = hasChanges ? await readChanges(cluster, signal) : undefined
 
     /** @type {Uint8Array[]} */
     const parts = []
@@ -146,7 +154,13 @@ function saveCluster(cluster, given, holdQueues, authorizer) {
         lastLarge = saving
         return turn
       }
-      const which = { topic, id: ids.get(topic), fileBytesMax: isStreamed ? FILE_BYTES_MAX : Infinity }
+      const which = {
+        topic,
+        id: ids.get(topic),
+        fileBytesMax: isStreamed ? FILE_BYTES_MAX : Infinity,
+        changes: changes?.state,
+        hasOutbox: groups.some(({ group, offsets }) => group === outboxGroupOf(topic) && topic in offsets),
+      }
       const saving = saveTopic(cluster, which, { add, grow, readers, signal })
       return saving
     }
@@ -194,9 +208,13 @@ function saveCluster(cluster, given, holdQueues, authorizer) {
     for (const byTopic of groups.flatMap(({ offsets, metadata }) => [offsets, metadata]))
       for (const topic of Object.keys(byTopic)) if (!saved.has(topic)) delete byTopic[topic]
 
+    const bound = results.flatMap(({ entry, isBound }) => (isBound ? entry.topic : []))
+    const savedChanges = changes && changesFile(changes.state, bound)
+    if (savedChanges) await add(CHANGES_FILE, savedChanges)
+
     const topics = results.map(({ entry }) => entry)
     // The cluster also remembers holes that its logs were trimmed beyond.
-    const missing = merged([...results.flatMap(({ holes }) => holes), ...cluster.losses()])
+    const missing = merged([...results.flatMap(({ holes }) => holes), ...(changes?.holes ?? []), ...cluster.losses()])
     const outlasted = results.flatMap(({ entry, isOutlasted }) => (isOutlasted ? entry.topic : []))
     const contents = {
       topics,
@@ -204,6 +222,7 @@ function saveCluster(cluster, given, holdQueues, authorizer) {
       positions: positions.within(saved),
       missing,
       jobFiles,
+      changesBytes: savedChanges?.length,
       // They are read last, so that no saved record is newer than its ACLs.
       acls: await storedAcls(cluster, { signal }),
       hasAuthorizer: ['enforced', 'stored'].includes(await authorizer.state()),
@@ -226,27 +245,36 @@ function saveCluster(cluster, given, holdQueues, authorizer) {
  * Writes a topic's files, and resolves with its entry in the manifest. It has an admin of its own, because an admin
  * keeps asking for the metadata of all topics that it has used.
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
- * @param {{ topic: string, id: string | undefined, fileBytesMax: number }} which id: the topic's when the snapshot
- *   began
+ * @param {{ topic: string, id: string | undefined, fileBytesMax: number, hasOutbox: boolean,
+ *   changes: import('../kafka/table/changes.js').Changes | undefined }} which id: the topic's when the snapshot began
  * @param {Output} output
  */
-function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
+function saveTopic(cluster, { topic, id, fileBytesMax, changes, hasOutbox }, output) {
   return withAdmin(cluster, {}, async ({ admin }) => {
+    const topicId = id ?? (await topicIdOf(admin, topic))
     const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [topic] })).topics
     const replicationFactor = partitions[0].replicas.length
     /** @type {Required<import('./manifest.js').TopicEntry>} */
     const entry = { topic, replicationFactor, ...(await configsToSave(admin, topic)), partitions: [], discarded: [] }
-    const sinkOf = () => new SavedPartition(entry, output)
+    const { configs, inherited } = entry
+    const binding = changes?.of(topic, topicId)?.binding
+    // An outbox of records needs its whole queue, until the journal has adopted it.
+    const isQueue = !binding && (hasOutbox || COMPACTION_LIMIT in configs)
+    const isTable = configs[TABLE_MARK] === 'true' && isCompacted({ ...inherited, ...configs }) && !isQueue
+    const sinkOf = (/** @type {number} */ partition) => {
+      const sink = new SavedPartition(entry, output)
+      return isTable ? new TablePartition(sink, output, binding && (binding.positions[partition] ?? 0)) : sink
+    }
     const result = await readTopic(cluster, topic, { signal: output.signal, fileBytesMax }, sinkOf).catch((error) => {
       if (error?.type === 'CORRUPT_MESSAGE')
         error.message += '. Start the brokers that are down, which may have these records'
       throw error
     })
-    if (id !== undefined && id !== (await topicIdOf(admin, topic)))
+    if (topicId !== (await topicIdOf(admin, topic)))
       throw new KafkaJSError(
         coded('deletedMeanwhile', "Topic '{topic}' was deleted during the snapshot: take another one", { topic }),
       )
-    return { entry, ...result }
+    return { entry, isBound: binding !== undefined && !isEmptied(binding, entry), ...result }
   })
 }
 

@@ -12,6 +12,7 @@ export {
   checkTopics,
   growthRefusal,
   hasRows,
+  isCompacted,
   listAcls,
   ownConfigs,
   replicationFactorOf,

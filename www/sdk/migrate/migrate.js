@@ -1,6 +1,12 @@
 // Drives a migration: opens the source, makes the plans of all steps, and only then runs and verifies each.
 // docs/operate/migrate.md says what it promises.
-import { JOURNAL_TOPIC, KafkaJSNonRetriableError, SCHEMAS_TOPIC, TabmqOptionError } from '../base/index.js'
+import {
+  CHANGES_TOPIC,
+  JOURNAL_TOPIC,
+  KafkaJSNonRetriableError,
+  SCHEMAS_TOPIC,
+  TabmqOptionError,
+} from '../base/index.js'
 import { asking, closingForMany, planRabbitmq } from '../platform/index.js'
 import { withAdmin } from './admins.js'
 import { joined, noFindings } from './findings.js'
@@ -255,6 +261,7 @@ class Migration {
     const byPartition = new Map()
     for (const hole of holes) {
       const { topic, partition } = hole
+      if (topic === CHANGES_TOPIC) continue
       const moves = GROUP_TOPICS.includes(topic) ? kafka && groups?.length !== 0 : (topics?.includes(topic) ?? true)
       const key = `${topic} ${partition}`
       if ((topic === JOURNAL_TOPIC ? queues : moves) && !byPartition.get(key)?.push(hole)) byPartition.set(key, [hole])

@@ -17,13 +17,12 @@
 // Version 1 has neither `lostTo` nor `letters`.
 // Metadata without a version has only `upTo` and `tries`, or is empty. The releases that write such metadata read
 // these two fields whatever the version is, so a field whose meaning changes needs a new name.
-import { outboxGroupOf, parseCommitMetadata } from '../base/index.js'
+import { TABLE_COMMIT_VERSION, outboxGroupOf, parseCommitMetadata } from '../base/index.js'
 
 const VERSION = 2
-const TABLE_VERSION = 3
 
 /** The metadata that the outbox of a table commits. */
-export const TABLE_COMMIT = JSON.stringify({ version: TABLE_VERSION })
+export const TABLE_COMMIT = JSON.stringify({ version: TABLE_COMMIT_VERSION })
 
 /**
  * @typedef {{ offset: string, metadata: string | null }} CommittedOffset offset: '-1' if there is none
@@ -54,7 +53,7 @@ export const isTableCommit = ({ metadata }) => metadata === TABLE_COMMIT
  * @param {CommittedOffset} commit
  * @param {string} topic
  */
-const fieldsOf = ({ metadata }, topic) => parseCommitMetadata(metadata, TABLE_VERSION, outboxGroupOf(topic))
+const fieldsOf = ({ metadata }, topic) => parseCommitMetadata(metadata, TABLE_COMMIT_VERSION, outboxGroupOf(topic))
 
 /**
  * The commits of the outbox, by partition. Throws if one has an unknown version.

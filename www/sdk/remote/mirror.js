@@ -1,6 +1,7 @@
 // Copies topics from one cluster to another. docs/brokers/external.md says what it promises; mirrored-topic.js does the
 // work.
 import {
+  CHANGES_TOPIC,
   JOURNAL_TOPIC,
   TabmqOptionError,
   abortSignal,
@@ -30,6 +31,8 @@ export async function mirror(given) {
   const { from, to, topics, follow, onProgress, signal } = check(given ?? {}, OPTIONS)
   if (!Array.isArray(topics) || topics.length === 0) throw new TabmqOptionError('topics', 'must be a list of topics')
   const names = [...new Set(topics.map((topic) => topicOf(topic, 'topics')))]
+  // Its events name the ids of the source's topics, and would replace the unsent changes of the target's tables.
+  if (names.includes(CHANGES_TOPIC)) throw new TabmqOptionError('topics', `'${CHANGES_TOPIC}' is an internal topic`)
   const clusters = { source: kafkaOf(from, 'from'), target: kafkaOf(to, 'to') }
   if (names.includes(JOURNAL_TOPIC))
     clusters.source

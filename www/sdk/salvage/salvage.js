@@ -1,6 +1,7 @@
 // Writes the readable data of a closed cluster into a snapshot. src/kafka/salvage/ parses the stored bytes.
 import { salvageStored } from '../tabmq.js'
 import {
+  CHANGES_TOPIC,
   COMPACTION_LIMIT,
   JOURNAL_TOPIC,
   TabmqOptionError,
@@ -14,8 +15,9 @@ import {
 import { openModule, readFolder, storageRule } from '../platform/index.js'
 import { covers, unaccepted } from '../events/index.js'
 import { ZipWriter, checkSize } from '../zip/index.js'
-import { JobTokens, folderOf, joined, saveJobFiles, withoutTopicIds, written } from '../files/index.js'
+import { CHANGES_FILE, JobTokens, folderOf, joined, saveJobFiles, withoutTopicIds, written } from '../files/index.js'
 import { checkOptions } from '../cluster/index.js'
+import { salvagedChanges } from './changes.js'
 import { readDatabases } from './databases.js'
 
 /**
@@ -79,6 +81,8 @@ export async function salvage(given = {}) {
 async function saveInto(zip, stored, name, { signal, onProgress }) {
   const pause = breaks(signal)
   const jobs = readFolder ? undefined : new JobTokens()
+  /** @type {Uint8Array[]} */
+  const journal = []
   const io = {
     /** @type {StoredCluster['read']} */
     read: (blob, from, to) => pause().then(() => stored.read(blob, from, to)),
@@ -88,6 +92,7 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
      * @param {Uint8Array<ArrayBuffer>} bytes
      */
     async write(topic, path, bytes) {
+      if (topic === CHANGES_TOPIC) return void (path.endsWith('.log') && journal.push(bytes.slice()))
       if (topic === JOURNAL_TOPIC && path.endsWith('.log')) jobs?.read(bytes)
       await zip.add(folderOf(topic) + path, bytes)
       onProgress?.({ topic, bytes: zip.size })
@@ -97,6 +102,8 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
 
   /** @type {SalvageResult} */
   const { missing, warnings, ...contents } = withoutMaps(await salvageStored(stored.brokers, io))
+  const changes = salvagedChanges(journal, contents)
+  if (changes) await zip.add(CHANGES_FILE, changes)
   // The limit of a table's outbox begins with the topic's id.
   const topicIds = new Map(
     contents.topics.map(({ topic, configs }) => [topic, configs[COMPACTION_LIMIT]?.split(':')[0]]),
@@ -120,7 +127,10 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
 
   // The catalog may be too damaged to parse.
   const hasAuthorizer = /"authorizer\.class\.name": ?"\s*[^"\s]/.test(stored.catalog ?? '')
-  const manifest = manifestOf({ name, brokers: stored.brokers.length, ...contents, jobFiles, hasAuthorizer }, holes)
+  const manifest = manifestOf(
+    { name, brokers: stored.brokers.length, ...contents, jobFiles, hasAuthorizer, changesBytes: changes?.length },
+    holes,
+  )
   for (const [path, bytes] of Object.entries(manifest)) await zip.add(path, bytes.slice())
   await zip.end()
 

@@ -3,7 +3,7 @@ import { AdminHost } from '../../tabmq.js'
 import {
   DAY_MS,
   INT_MAX,
-  JOURNAL_TOPIC,
+  JOURNAL_TOPICS,
   KafkaJSAggregateError,
   KafkaJSDeleteGroupsError,
   KafkaJSError,
@@ -291,10 +291,10 @@ export class Admin {
     return { topics: await this.#topics(check(given, { topics: anything })) }
   }
 
-  /** Brokers don't know that the journal is internal. @param {{ topics?: string[] | undefined }} [which] */
+  /** Brokers don't know that the journals are internal. @param {{ topics?: string[] | undefined }} [which] */
   async #topics(which) {
     const topics = await this.#call('fetchTopicMetadata', which)
-    for (const topic of topics) topic.internal ||= topic.name === JOURNAL_TOPIC
+    for (const topic of topics) topic.internal ||= JOURNAL_TOPICS.includes(topic.name)
     return topics
   }
 

@@ -4,7 +4,7 @@ export { Admin, authorizedOperations } from './admin.js'
 export { askAllUntil, askUntil } from './all-brokers.js'
 export { groupOf } from './group-description.js'
 export { ownConfigs } from './own-configs.js'
-export { replicationFactorOf } from './replication.js'
+export { lacksBrokers, replicationFactorOf } from './replication.js'
 export { topicIdOf } from './topic-id.js'
 export {
   NO_COMPACTION,

@@ -3,7 +3,7 @@
 import { AdminHost } from '../../tabmq.js'
 import {
   DAY_MS,
-  JOURNAL_TOPIC,
+  JOURNAL_TOPICS,
   KafkaJSNonRetriableError,
   OFFSET_RESULT_FIELDS,
   TabmqOptionError,
@@ -489,7 +489,7 @@ function places(topics) {
 async function topicNames(admin) {
   /** @type {{ name: string, internal: boolean }[]} */
   const topics = await admin.call({ call: 'fetchTopicMetadata' })
-  return topics.filter(({ internal, name }) => !internal && name !== JOURNAL_TOPIC).map(({ name }) => name)
+  return topics.filter(({ internal, name }) => !internal && !JOURNAL_TOPICS.includes(name)).map(({ name }) => name)
 }
 
 /**

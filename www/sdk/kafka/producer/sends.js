@@ -360,8 +360,12 @@ export class Sends {
   }
 }
 
-/** Says what to do about a record that is too large for its topic. @param {{ message: string }} failure */
+/**
+ * Says what to do about a record that a broker has refused as too large. The producer's own limit has no config.
+ * @param {{ type?: string, message: string, coded?: { code: string } }} failure
+ */
 function withHint(failure) {
-  if (!/max\.message\.bytes is \d+\.$/.test(failure.message)) return failure
-  return { ...failure, message: `${failure.message} Raise this config of the topic, or use tabmq/jobs for files.` }
+  const { type, message, coded } = failure
+  if (type !== 'MESSAGE_TOO_LARGE' || message === type || coded?.code === 'recordTooLarge') return failure
+  return { ...failure, message: `${message} Raise the topic's max.message.bytes, or use tabmq/jobs for files.` }
 }

@@ -1,7 +1,7 @@
 // Fails the sends that wait for a topic which will never be created. A Metadata response says only that the topic is
 // unknown, so the reason comes from a dry run of CreateTopics and from the brokers' config.
 import { ConfigResourceTypes } from '../../base/index.js'
-import { Admin } from '../admin/index.js'
+import { Admin, lacksBrokers } from '../admin/index.js'
 
 /** The pause between two polls for unknown topics, in ms. A topic that can be created exists by the next poll. */
 const POLL_MS = 100
@@ -108,10 +108,8 @@ async function refusalOf(admin, topic, whyDisabled) {
   try {
     if (!(await admin.createTopics({ topics: [{ topic }], validateOnly: true }))) return null
   } catch ({ type, code, message, retriable }) {
-    // Brokers that are fenced may be back in a moment.
-    return code === undefined || retriable || DRY_RUN_REFUSALS.includes(type) || /fenced/.test(message)
-      ? null
-      : { code, message }
+    if (code === undefined || retriable || DRY_RUN_REFUSALS.includes(type)) return null
+    return (await lacksBrokers(admin, topic, { type })) ? null : { code, message }
   }
 
   const setting = await whyDisabled()

@@ -1,7 +1,7 @@
 // Keeps a reader open on a topic, through outages, deletions and resets.
 import { messageOf } from '../../base/index.js'
 import { closingForMany, sleep } from '../../platform/index.js'
-import { Admin, topicIdOf } from '../admin/index.js'
+import { Admin, lacksBrokers, topicIdOf } from '../admin/index.js'
 import { Reader } from './reader.js'
 
 /**
@@ -19,12 +19,8 @@ const RETRY_MS = 20
 /** @param {Failure} error */
 const isMissing = ({ type }) => type === 'UNKNOWN_TOPIC_OR_PARTITION'
 
-/**
- * No topic can be created while the brokers are fenced, as they are for a moment after a restart.
- * @param {Failure} error
- */
-const isTemporary = (error) =>
-  error.retriable || isMissing(error) || /Timeout/.test(error.name) || (error.type && /fenced/.test(error.message))
+/** @param {Failure} error */
+const isTemporary = (error) => error.retriable || isMissing(error) || /Timeout/.test(error.name)
 
 /**
  * @template {import('./reader.js').Sink} Sink
@@ -94,8 +90,9 @@ export class Follower {
         if (reader.isLoaded && !reader.hasEnded) return await work(reader)
       } catch (error) {
         this.#ending.signal.throwIfAborted()
-        if (!reader?.hasEnded && !isTemporary(error)) throw error
-        if (!hasWarned && !isMissing(error) && isTemporary(error)) {
+        const mayPass = isTemporary(error) || (await lacksBrokers(this.admin, topic, error))
+        if (!reader?.hasEnded && !mayPass) throw error
+        if (!hasWarned && !isMissing(error) && mayPass) {
           hasWarned = true
           log.warn(`The table of '${topic}' waits for its brokers: ${messageOf(error)}`, { topic, error })
         }
