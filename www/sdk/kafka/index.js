@@ -11,6 +11,7 @@ export {
   checkTopics,
   growthRefusal,
   hasRows,
+  isCompacted,
   listAcls,
   ownConfigs,
   replicationFactorOf,
