@@ -6,7 +6,8 @@ const changes = (count) => (count === 1 ? '1 change' : `${count} changes`)
 function problemOf(error) {
   if (error?.status === 401) return 'Please log in again.'
   if (error?.status >= 500) return "The server can't be reached."
-  if (error) return `Can't sync (${error.message}).`
+  // A refused change is listed with its reason.
+  if (error && error.name !== 'RejectError') return `Can't sync (${error.message}).`
 }
 
 function summaryOf({ waiting, failed, error }) {

@@ -18,7 +18,7 @@ import {
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { entriesIn, unpackInSteps } from '../zip/index.js'
-import { Admin, EVENT_BYTES_MAX, KEEP, hasRows, ownConfigs, replicationFactorOf, topicIdOf } from '../kafka/index.js'
+import { Admin, EVENT_BYTES_MAX, KEEP, createJournal, hasRows, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
 import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
@@ -554,10 +554,7 @@ class RestoreWriter {
       return { ...table, binding: { topic, topicId: await topicIdOf(admin, topic), starts, positions } }
     })
 
-    const configEntries = [...KEEP, { name: 'max.message.bytes', value: String(EVENT_BYTES_MAX) }]
-    const replicationFactor = await replicationFactorOf(this.#admin, saved[0].binding.topic)
-    const topics = [{ topic: CHANGES_TOPIC, numPartitions: 1, replicationFactor, configEntries }]
-    if (await this.#admin.createTopics({ topics }))
+    if (await createJournal(this.#admin, saved[0].binding.topic, { waitForLeaders: true }))
       this.#changes.push([CHANGES_TOPIC, () => this.#admin.deleteTopics({ topics: [CHANGES_TOPIC] })])
 
     const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer({ bufferMemory: 2 * EVENT_BYTES_MAX })

@@ -6,7 +6,7 @@ import { CHANGES_FILE } from './manifest.js'
 
 /** @import { KafkaMessage } from '../index.js' */
 /** @import { Changes } from '../kafka/table/changes.js' */
-/** @import { Binding, SavedTable } from '../kafka/table/table-changes.js' */
+/** @import { SavedTable } from '../kafka/table/table-changes.js' */
 /** @import { Cluster } from './export.js' */
 /** @import { TopicEntry } from './manifest.js' */
 
@@ -44,15 +44,6 @@ export async function readChanges(cluster, signal) {
   }))
   return { state, holes }
 }
-
-/**
- * True if the records of a binding have all been deleted since, so that the next sender would replace it.
- * @param {Binding} binding
- * @param {TopicEntry} entry
- */
-export const isEmptied = ({ starts, positions }, { partitions }) =>
-  partitions.some(({ start }, at) => start > (starts[at] ?? 0)) &&
-  partitions.every(({ start }, at) => start >= (positions[at] ?? 0))
 
 /**
  * The file with the parts of these topics, unless the journal has none.

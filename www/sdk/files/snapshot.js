@@ -20,7 +20,7 @@ import {
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { ZipWriter, checkCount, checkSize } from '../zip/index.js'
-import { isCompacted, ownConfigs, topicIdOf } from '../kafka/index.js'
+import { isCompacted, isEmptied, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { OUTLASTED, WRITE } from './command-keys.js'
 import { endUnknown, readTopic, warnOfOutlasted } from './export.js'
 import { merged, warnOfHoles } from './holes.js'
@@ -28,7 +28,7 @@ import { configsToSave } from './inherited-configs.js'
 import { JobTokens, saveJobFiles } from './job-files.js'
 import { CHANGES_FILE, written } from './manifest.js'
 import { Positions } from './positions.js'
-import { changesFile, isEmptied, readChanges } from './saved-changes.js'
+import { changesFile, readChanges } from './saved-changes.js'
 import { SavedPartition } from './saved-partition.js'
 import { storedAcls } from './stored-acls.js'
 import { TablePartition } from './table-partition.js'
@@ -274,7 +274,8 @@ function saveTopic(cluster, { topic, id, fileBytesMax, changes, hasOutbox }, out
       throw new KafkaJSError(
         coded('deletedMeanwhile', "Topic '{topic}' was deleted during the snapshot: take another one", { topic }),
       )
-    return { entry, isBound: binding !== undefined && !isEmptied(binding, entry), ...result }
+    const starts = entry.partitions.map(({ start }) => start)
+    return { entry, isBound: binding !== undefined && !isEmptied(binding, starts), ...result }
   })
 }
 

@@ -29,13 +29,13 @@ const SMALL_STEP = 2 ** -20
  * @typedef {[table: number, key: string, value: Packed, timestamp: number, base?: Packed]} WrittenRow
  * @typedef {{ type: 'write', tables: [topic: string, topicId: string][], changes: WrittenRow[] }} Write
  *
- * @typedef {{ type: 'bind', binding: Binding, actions: Action[] }} Bind replaces a table's part for another topic
- * @typedef {{ type: 'move', binding: Binding }} Move keeps a table's part for the topic that a restore has written
+ * @typedef {{ type: 'bind', binding: Binding, actions: Action[], replaces?: string }} Bind
+ *   `replaces`: the epoch of the part that its sender has seen, or '' for none. A restore replaces any
  * @typedef {{ type: 'step', after: [topic: string, turn: string][], actions: Action[] }} Step
  * @typedef {{ type: 'decide', topic: string, change: string, action: 'retry' | 'cancel', base: Packed }} Decide
  * @typedef {{ type: 'checkpoint', at: number, lastPlace: number, tables: SavedTable[] }} Checkpoint
  *   `at`: the offset that it gets if no event comes between
- * @typedef {Write | Bind | Move | Step | Decide | Checkpoint} Event
+ * @typedef {Write | Bind | Step | Decide | Checkpoint} Event
  */
 
 /** The state of the journal. */
@@ -79,7 +79,6 @@ export class Changes {
     else if (event.type === 'step') this.#step(event.id, event)
     else if (event.type === 'decide') this.#decide(event.id, event)
     else if (event.type === 'bind') this.#bind(event.id, event)
-    else if (event.type === 'move') this.#move(event.id, event)
   }
 
   /**
@@ -102,21 +101,13 @@ export class Changes {
    * @param {string} id
    * @param {Bind} event
    */
-  #bind(id, { binding, actions }) {
-    if (String(this.of(binding.topic, binding.topicId)?.binding.starts) === String(binding.starts)) return
+  #bind(id, { binding, actions, replaces }) {
+    const epoch = this.tables.get(binding.topic)?.epoch
+    if (epoch !== undefined && replaces !== undefined && replaces !== epoch) return
     const table = new TableChanges(binding, id)
     table.placedTo = this.lastPlace
     this.tables.set(binding.topic, table)
     this.#act([table], actions)
-  }
-
-  /**
-   * @param {string} id
-   * @param {Move} event
-   */
-  #move(id, { binding }) {
-    const table = this.tables.get(binding.topic)
-    if (table) Object.assign(table, { binding, epoch: id, turn: id })
   }
 
   /**

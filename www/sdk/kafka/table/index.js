@@ -1,10 +1,10 @@
 // Topics as tables, and the journal of their unsent changes: see docs/dev/sync.md.
 export { encoded, packed, rowKeyOf, sendable, unpacked } from './encoding.js'
-export { EVENT_BYTES_MAX, Fold, eventText } from './journal.js'
+export { EVENT_BYTES_MAX, Fold, createJournal, eventText } from './journal.js'
 export { openReplicas } from './open-replicas.js'
 export { Replica } from './replica.js'
 export { store } from './store.js'
 export { Table } from './table.js'
-export { byPlace, firstPlaceOf, serverRowOf } from './table-changes.js'
+export { byPlace, firstPlaceOf, isEmptied, serverRowOf } from './table-changes.js'
 export { CHANGE_HEADER, COPY } from './tail.js'
 export { recordOf } from './view.js'

@@ -1,6 +1,8 @@
 // Follows the journal of changes for all tables and outboxes of this thread, and appends to it.
 import { CHANGES_TOPIC, KafkaJSError, NewerStateError, inMicrotask, isDenial } from '../../base/index.js'
 import { randomText } from '../../platform/index.js'
+import { replicationFactorOf } from '../admin/index.js'
+import { KEEP } from '../consumer/index.js'
 import { Producer } from '../producer/index.js'
 import { Changes, VERSION } from './changes.js'
 import { Follower } from './follower.js'
@@ -91,6 +93,19 @@ export const eventText = (event, id = randomText()) => ({
   id,
   text: JSON.stringify({ version: VERSION, id, ...event }),
 })
+
+/**
+ * Resolves with false if it exists.
+ * @param {import('../admin/admin.js').Admin} admin
+ * @param {string} source the journal gets as many replicas as this topic has
+ * @param {{ waitForLeaders: boolean }} options
+ */
+export async function createJournal(admin, source, options) {
+  const configEntries = [...KEEP, { name: 'max.message.bytes', value: String(EVENT_BYTES_MAX) }]
+  const replicationFactor = await replicationFactorOf(admin, source)
+  const topics = [{ topic: CHANGES_TOPIC, numPartitions: 1, replicationFactor, configEntries }]
+  return admin.createTopics({ topics, ...options })
+}
 
 /** The journal of one cluster. It is open while it has listeners. */
 export class Journal {

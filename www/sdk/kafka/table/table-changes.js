@@ -61,6 +61,15 @@ export const serverRowOf = ({ server, changes }) => (server === undefined ? (cha
  */
 export const byPlace = (a, b) => a.place - b.place
 
+/**
+ * True if all records of a binding have been deleted since, so that the next sender replaces it.
+ * @param {Binding} binding
+ * @param {number[]} starts those of the topic's partitions now
+ */
+export const isEmptied = (binding, starts) =>
+  starts.some((start, at) => start > (binding.starts[at] ?? 0)) &&
+  starts.every((start, at) => start >= (binding.positions[at] ?? 0))
+
 /** @param {Change} change */
 export const firstPlaceOf = ({ place, otherPlace = place }) => Math.min(place, otherPlace)
 

@@ -32,7 +32,6 @@ export function markOf(id, { topic, key, value }) {
  * @property {string | null} key
  * @property {Packed} value
  * @property {Packed | undefined} before the key's value before it; undefined if compaction may have removed that
- * @property {Packed | undefined} base the server's row when it arrived, which a pull may replace before it is taken
  * @property {number} partition
  * @property {number} offset
  * @property {number} timestamp
@@ -110,11 +109,9 @@ export class Tail {
     const kind = isChange(message) ? 'change' : id === COPY ? 'copy' : 'row'
     const isUntaken = kind === 'change' && !(id && this.table.knows(id))
     const headers = isUntaken ? message.headers : undefined
-    const entry = isUntaken && key !== null ? this.table.entries.get(key) : undefined
-    const base = entry?.server === undefined ? before : entry.server
     const timestamp = Number(message.timestamp)
     /** @type {TailRecord} */
-    const record = { kind, id, key, value, before, base, partition, offset, timestamp, headers }
+    const record = { kind, id, key, value, before, partition, offset, timestamp, headers }
 
     while (this.partitions.length <= partition) this.partitions.push([])
     this.partitions[partition].push(record)

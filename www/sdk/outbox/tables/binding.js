@@ -1,6 +1,6 @@
 // Binds an outbox's tables to the journal, and checks before each request that their topics are still the same.
-import { CHANGES_TOPIC, ConfigResourceTypes, DAY_MS } from '../../base/index.js'
-import { EVENT_BYTES_MAX, KEEP, RETENTIONS, eventText, ownConfigs, replicationFactorOf } from '../../kafka/index.js'
+import { ConfigResourceTypes, DAY_MS } from '../../base/index.js'
+import { RETENTIONS, createJournal, eventText, isEmptied, ownConfigs, topicIdOf } from '../../kafka/index.js'
 import { adopt } from './adoption.js'
 
 /** @import { Admin } from '../../kafka/admin/admin.js' */
@@ -55,7 +55,8 @@ export async function confirm(host, tables, signal) {
       ...replicas.map((replica) => catchUp(host.admin, replica, signal)),
     ])
     signal.throwIfAborted()
-    if (!journal.topicId) await createJournal(host.admin, replicas[0].topic)
+    // A topic that is deleted again would never get leaders.
+    if (!journal.topicId) await createJournal(host.admin, replicas[0].topic, { waitForLeaders: false })
     else {
       const binds = replicas.flatMap((replica, at) => {
         const found = starts[at]
@@ -66,6 +67,26 @@ export async function confirm(host, tables, signal) {
       if (binds.length === 0 && isCaughtUp && tables.areBound) return
     }
   }
+}
+
+/**
+ * A cheaper check for changes that are absorbed. Resolves with true if their topics still have them, and the state has
+ * what other senders have done.
+ * @param {Host} host
+ * @param {Tables} tables
+ * @param {Set<string>} topics
+ * @param {AbortSignal} signal
+ */
+export async function areStillBound({ admin }, tables, topics, signal) {
+  const checks = tables.replicas
+    .filter(({ topic }) => topics.has(topic))
+    .map(async (replica) => {
+      const { topic } = replica
+      const starts = await offsetsOf(admin, topic, 'logStart')
+      return !isUnbound(replica, { topicId: await topicIdOf(admin, topic), starts })
+    })
+  const [results] = await Promise.all([Promise.all(checks), tables.journal.catchUp(signal)])
+  return results.every(Boolean) && tables.areBound
 }
 
 /**
@@ -93,9 +114,7 @@ async function catchUp(admin, replica, signal) {
  */
 function isUnbound({ topic, journal }, { topicId, starts }) {
   const binding = journal?.state.of(topic, topicId)?.binding
-  if (!binding) return true
-  const hasMoved = starts.some((start, at) => start > (binding.starts[at] ?? 0))
-  return hasMoved && starts.every((start, at) => start >= (binding.positions[at] ?? 0))
+  return !binding || isEmptied(binding, starts)
 }
 
 /**
@@ -106,20 +125,9 @@ function isUnbound({ topic, journal }, { topicId, starts }) {
  */
 async function bind(host, replica, found, signal) {
   const { topic, journal } = replica
+  const replaces = journal?.state.tables.get(topic)?.epoch ?? ''
   await prepare(host.admin, replica, signal)
   const { positions, actions } = await adopt(host, { topic, ...found })
   signal.throwIfAborted()
-  await journal?.append(eventText({ type: 'bind', binding: { topic, ...found, positions }, actions }).text)
-}
-
-/**
- * @param {Admin} admin
- * @param {string} source the journal gets as many replicas as this topic has
- */
-async function createJournal(admin, source) {
-  const configEntries = [...KEEP, { name: 'max.message.bytes', value: String(EVENT_BYTES_MAX) }]
-  const replicationFactor = await replicationFactorOf(admin, source)
-  const topics = [{ topic: CHANGES_TOPIC, numPartitions: 1, replicationFactor, configEntries }]
-  // A topic that is deleted again would never get leaders.
-  await admin.createTopics({ topics, waitForLeaders: false })
+  await journal?.append(eventText({ type: 'bind', binding: { topic, ...found, positions }, actions, replaces }).text)
 }

@@ -32,26 +32,24 @@ const STEP_LENGTH = 4 << 20
  * @param {Host} host
  * @param {Tables} tables
  * @param {AbortSignal} signal
- * @param {{ turns: Tables['turns'] }} [chain] follows its steps, unless another sender's comes between
- * @returns {Promise<(topic: string, key: string) => Packed | undefined>} gives a key's first server's row in it
+ * @param {object} [more]
+ * @param {{ turns: Tables['turns'] }} [more.chain] follows its steps, unless another sender's comes between
+ * @param {Action[]} [more.result] goes into its last step, and needs no more than the tails have now
  */
-export async function absorb(host, tables, signal, chain) {
-  /** @type {Map<string, Packed>} */
-  const firstRows = new Map()
-  for (;;) {
-    await confirm(host, tables, signal)
+export async function absorb(host, tables, signal, { chain, result } = {}) {
+  for (let needsTopics = !result; ; needsTopics = true) {
+    if (needsTopics) await confirm(host, tables, signal)
     const { turns } = tables
     const records = inOrder(tables)
     await eventsOf(tables, signal)
     if (!tables.areBound || String(turns) !== String(tables.turns)) continue
 
     const { actions, count } = actionsFor(host, tables, records)
-    if (actions.length > 0 && !(await tables.step(actions, turns))) continue
+    const isLast = count === records.length
+    const all = isLast && result ? actions.concat(result) : actions
+    if (all.length > 0 && !(await tables.step(all, turns))) continue
     if (chain && String(chain.turns) === String(turns)) chain.turns = tables.turns
-    for (const { topic, record } of records.slice(0, count))
-      if (record.kind === 'row' && !firstRows.has(`${topic} ${record.key}`))
-        firstRows.set(`${topic} ${record.key}`, record.value)
-    if (count === records.length) return (topic, key) => firstRows.get(`${topic} ${key}`)
+    if (isLast) return
   }
 }
 
@@ -115,7 +113,7 @@ function actionsFor({ clusterId }, { replicas }, records) {
     if (record.id && part.table.knows(record.id)) actions.push(['place', topic, record.id, offset])
     else {
       const id = record.id ?? `${clusterId}.${nameOf(topic, partition, { offset, timestamp: `${timestamp}` })}`
-      actions.push(['take', topic, { ...takenOf(id, record), base: record.base ?? null }])
+      actions.push(['take', topic, { ...takenOf(id, record), base: row?.server ?? null }])
       if (row) row.isHeld = true
     }
   }

@@ -112,7 +112,7 @@ export class Puller {
 
   /** Pulls a whole series that begins after the call. Resolves with false if that fails. */
   async pullAll() {
-    for (let series = this.#hasMore ? 2 : 1; series > 0; ) {
+    for (let series = this.#hasMore ? 2 : 1; series > 0;) {
       if (this.#pause.isOn || this.#parts.hold.current || this.#parts.host.signal.aborted) return false
       const page = await this.run()
       if (!page) return false
@@ -139,7 +139,7 @@ export class Puller {
         throw result.error
       }
       // What was written meanwhile rests on the rows before this page.
-      await absorb(host, tables, signal, chain)
+      await absorb(host, tables, signal, { chain })
       const actions = tables.areBound ? this.#actionsFor(result, cursors) : undefined
       if (actions && (actions.length === 0 || (await tables.step(actions, chain.turns)))) page = result
       this.#failures = 0

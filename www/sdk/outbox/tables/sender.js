@@ -4,6 +4,7 @@ import { judge } from '../../delivery/index.js'
 import { serverRowOf } from '../../kafka/index.js'
 import { plainError } from '../errors.js'
 import { POLICY, backoffMs } from '../request.js'
+import { areStillBound } from './binding.js'
 import { callWithin } from './call.js'
 import { absorb } from './intake.js'
 import { Pause } from './pause.js'
@@ -11,6 +12,7 @@ import { Probes } from './probes.js'
 import { upstreamRecordOf } from './records.js'
 
 /** @import { Action } from '../../kafka/table/changes.js' */
+/** @import { Packed } from '../../kafka/table/encoding.js' */
 /** @import { Item } from './tables.js' */
 /** @typedef {import('../../delivery/answer.js').Failure & { isOffline?: boolean }} Failure */
 
@@ -89,7 +91,9 @@ export class Sender {
 
   async run() {
     const { host, tables, signal } = this.#parts
-    await absorb(host, tables, signal)
+    const topics = this.#absorbedTopics()
+    const isChecked = topics.size > 0 && (await areStillBound(host, tables, topics, signal))
+    if (!isChecked || String([...topics]) !== String([...this.#absorbedTopics()])) await absorb(host, tables, signal)
     if (!this.#isHeadDue || !this.#parts.maySend()) return
     const batch = this.#nextBatch()
     const { id } = batch[0].change
@@ -111,6 +115,15 @@ export class Sender {
     if (goesOn || wakes !== this.#wakes) return
     this.#paused = { id, count: this.#paused.id === id ? this.#paused.count + 1 : 1 }
     this.#pause.begin(backoffMs(host.options.retry, Math.max(this.#paused.count, tables.find(id)?.change.tries ?? 0)))
+  }
+
+  /** The topics of the next request, if no record can get ahead of its changes. Otherwise none. */
+  #absorbedTopics() {
+    const batch = this.#nextBatch()
+    const isAbsorbed =
+      this.#parts.tables.tails.every(({ isEmpty }) => isEmpty) &&
+      batch.every(({ change }) => change.offset !== undefined)
+    return new Set(isAbsorbed ? batch.map(({ table }) => table.binding.topic) : [])
   }
 
   /** A second change of a row needs the answer to the first one. */
@@ -138,6 +151,7 @@ export class Sender {
       ({ table, change }) => change.isOverDeletion || rowOf({ table, change }) !== table.baseOf(change),
     )
     const { writeCount } = tables
+    const readTo = new Map(tables.replicas.map(({ topic, rows }) => [topic, rows?.reader.nextOffsets ?? []]))
     const wasOffline = network.track()
     const ending = new AbortController()
     signal.throwIfAborted()
@@ -149,12 +163,11 @@ export class Sender {
     ).finally(() => (this.#running = undefined))
 
     if (verdict === 'accepted') {
-      const answerTo = tables.writeCount === writeCount ? undefined : await absorb(host, tables, signal)
+      const answers = tables.writeCount === writeCount ? [] : await this.#answersTo(sent, readTo)
       /** @type {Action[]} */
-      const accepts = sent.map(({ topic, id, key }) => {
-        const answer = key === null ? undefined : answerTo?.(topic, key)
-        return answer === undefined ? ['accept', topic, id] : ['accept', topic, id, answer]
-      })
+      const accepts = sent.map(({ topic, id }, at) =>
+        answers[at] === undefined ? ['accept', topic, id] : ['accept', topic, id, answers[at]],
+      )
       return this.#delivered(accepts, isOverRow ? this.#puller?.rewind() : undefined)
     }
 
@@ -186,25 +199,41 @@ export class Sender {
   }
 
   /**
+   * The first server's row that was stored for each change during its request. A later one may be a colleague's.
+   * @param {{ topic: string, key: string | null }[]} sent
+   * @param {Map<string, number[]>} readTo the offsets at the start of the request, by topic
+   */
+  async #answersTo(sent, readTo) {
+    const { tables, signal } = this.#parts
+    await tables.localWrites()
+    /** @type {Map<string, Packed>} */
+    const answers = new Map()
+    for (const replica of tables.replicas) {
+      const { topic, follower } = replica
+      const keys = sent.flatMap((change) => (change.topic === topic ? (change.key ?? []) : []))
+      if (keys.some((key) => !replica.rows?.tail?.lastRows.has(key))) await follower.catchUp(signal, 'lastStable')
+      for (const { kind, key, value, partition, offset } of (replica.rows?.tail?.partitions ?? []).flat().reverse())
+        if (kind === 'row' && offset >= (readTo.get(topic)?.[partition] ?? 0)) answers.set(`${topic} ${key}`, value)
+    }
+    return sent.map(({ topic, key }) => (key === null ? undefined : answers.get(`${topic} ${key}`)))
+  }
+
+  /**
    * @param {Action[]} accepts
    * @param {Action[]} [others]
    */
   async #delivered(accepts, others = []) {
     this.error = null
     this.#parts.showError()
-    await this.#store([...accepts, ...others], () => this.#parts.host.count('delivered', accepts.length))
+    await this.#store([...accepts, ...others])
+    this.#parts.host.count('delivered', accepts.length)
     return undefined
   }
 
-  /**
-   * Stores a result. The last step of the tab that has sent before may come between.
-   * @param {Action[]} actions
-   * @param {() => void} [stored]
-   */
-  async #store(actions, stored) {
-    const { tables, signal } = this.#parts
-    signal.throwIfAborted()
-    if ((await tables.step(actions)) || (tables.areBound && (await tables.step(actions)))) stored?.()
+  /** @param {Action[]} result */
+  #store(result) {
+    const { host, tables, signal } = this.#parts
+    return absorb(host, tables, signal, { result })
   }
 
   /**
