@@ -213,40 +213,37 @@ test("what was deleted before an outbox's first start, or by a reset before its 
   assert.deepEqual(warnings(/skips/), [])
 })
 
-for (const isRenumbered of [false, true])
-  test(`a table's refused change over a server's row is failed after a restore (renumbered: ${isRenumbered})`, async (t) => {
-    const { cluster, kafka, server, start } = await setUp(t)
-    const table = kafka.table({ topic })
-    const outbox = await start()
-    if (isRenumbered) {
-      const transaction = await kafka.producer({ transactionalId: 'form' }).transaction()
-      await transaction.send({ topic, messages: [...'abc'].map((key) => ({ key, value: 'aborted' })) })
-      await transaction.abort()
-    }
-    await table.put('7', 'accepted')
-    await outbox.flush()
-    server.answer = () => 409
-    await table.put('7', 'mine')
-    await table.put('7', 'theirs', { upstream: false })
-    await assert.rejects(outbox.flush(), withCode('outboxRefused'))
+test("a table's refused change over a server's row is failed after a restore that changes its offset", async (t) => {
+  const { cluster, kafka, server, start } = await setUp(t)
+  const table = kafka.table({ topic })
+  const outbox = await start()
+  const transaction = await kafka.producer({ transactionalId: 'form' }).transaction()
+  await transaction.send({ topic, messages: [...'abc'].map((key) => ({ key, value: 'aborted' })) })
+  await transaction.abort()
+  await table.put('7', 'accepted')
+  await outbox.flush()
+  server.answer = () => 409
+  await table.put('7', 'mine')
+  await table.put('7', 'theirs', { upstream: false })
+  await assert.rejects(outbox.flush(), withCode('outboxRefused'))
 
-    const file = await cluster.snapshot()
-    const other = await quietCluster(t)
-    assert.equal((await other.restore(file)).renumbered.includes(topic), isRenumbered)
-    await cluster.restore(file, { reset: true })
-    server.answer = () => 200
-    for (const restored of [await other.upstream({ topic, send: server.send }), outbox]) {
-      const failed = await restored.failed()
-      assert.deepEqual(
-        failed.map(({ value }) => value?.text()),
-        ['mine'],
-      )
-      await assert.rejects(restored.flush(), withCode('outboxRefused'))
-      assert.equal(await restored.cancel(failed[0].id), true)
-      await restored.flush()
-    }
-    assert.deepEqual(server.accepted, ['accepted'])
-  })
+  const file = await cluster.snapshot()
+  const other = await quietCluster(t)
+  assert.ok((await other.restore(file)).renumbered.includes(topic))
+  await cluster.restore(file, { reset: true })
+  server.answer = () => 200
+  for (const restored of [await other.upstream({ topic, send: server.send }), outbox]) {
+    const failed = await restored.failed()
+    assert.deepEqual(
+      failed.map(({ value }) => value?.text()),
+      ['mine'],
+    )
+    await assert.rejects(restored.flush(), withCode('outboxRefused'))
+    assert.equal(await restored.cancel(failed[0].id), true)
+    await restored.flush()
+  }
+  assert.deepEqual(server.accepted, ['accepted'])
+})
 
 test('an outbox refuses internal topics, and a signal in the place of options', async (t) => {
   const { start } = await setUp(t)

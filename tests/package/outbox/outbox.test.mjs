@@ -237,11 +237,16 @@ test('an outbox warns through its logCreator that it skips records, but only if 
   // The member of an older tabmq tells no rank, so the outbox goes on sending.
   const name = 'tabmq-only-one'
   const metadata = AssignerProtocol.MemberMetadata.encode({ version: 0, topics: [topic] })
-  const assigner = () => ({ name, version: 0, protocol: () => ({ name, metadata }), assign: assert.fail })
+  const assigner = () => ({
+    name,
+    version: 0,
+    protocol: () => ({ name, metadata }),
+    assign: () => assert.fail('It leads the group'),
+  })
   const older = kafka.consumer({ groupId: 'upstream.orders', partitionAssigners: [assigner] })
   defer(t, () => older.disconnect())
   await older.subscribe({ topic })
-  const joining = older.run({ eachMessage: assert.fail })
+  const joining = older.run({ eachMessage: () => assert.fail('It has got a partition') })
   const members = async () => (await kafka.admin().describeGroups(['upstream.orders'])).groups[0].members
   await until('a second tab has joined', async () => (await members()).length === 2)
   server.answer = () => 200
