@@ -50,6 +50,8 @@ export async function confirm(host, tables, signal) {
   const { journal, replicas } = tables
   await tables.localWrites()
   for (;;) {
+    // A part that comes later, as by a restore, may be for a topic that is newer than these answers.
+    const epochs = replicas.map(({ topic }) => journal.state.tables.get(topic)?.epoch ?? '')
     const [, ...starts] = await Promise.all([
       journal.catchUp(signal),
       ...replicas.map((replica) => catchUp(host.admin, replica, signal)),
@@ -60,7 +62,7 @@ export async function confirm(host, tables, signal) {
     else {
       const binds = replicas.flatMap((replica, at) => {
         const found = starts[at]
-        return found && isUnbound(replica, found) ? bind(host, replica, found, signal) : []
+        return found && isUnbound(replica, found) ? bind(host, replica, { ...found, replaces: epochs[at] }, signal) : []
       })
       await Promise.all(binds)
       const isCaughtUp = starts.every(Boolean) && replicas.every(({ isBehind }) => !isBehind)
@@ -120,12 +122,11 @@ function isUnbound({ topic, journal }, { topicId, starts }) {
 /**
  * @param {Host} host
  * @param {Replica} replica
- * @param {{ topicId: string, starts: number[] }} found
+ * @param {{ topicId: string, starts: number[], replaces: string }} found
  * @param {AbortSignal} signal
  */
-async function bind(host, replica, found, signal) {
+async function bind(host, replica, { replaces, ...found }, signal) {
   const { topic, journal } = replica
-  const replaces = journal?.state.tables.get(topic)?.epoch ?? ''
   await prepare(host.admin, replica, signal)
   const { positions, actions } = await adopt(host, { topic, ...found })
   signal.throwIfAborted()

@@ -10,7 +10,7 @@ export class Election {
    * @param {import('../upstream.js').Host} host
    * @param {() => void} changed
    */
-  constructor({ kafka, options, assigner, crash, showError }, changed) {
+  constructor({ kafka, options, assigner, crash, report }, changed) {
     this.#members = options.topics.map((topic) => {
       const groupId = outboxGroupOf(topic)
       const consumer = kafka.consumer({ groupId, partitionAssigners: [assigner], allowAutoTopicCreation: false })
@@ -21,7 +21,9 @@ export class Election {
         changed()
       })
       consumer.on(REBALANCING, () => (member.isRebalancing = true))
-      consumer.on(CRASH, ({ payload: { error, restart } }) => (restart ? showError : crash)(error))
+      consumer.on(CRASH, ({ payload: { error, restart } }) =>
+        restart ? report('The group is joined again', error) : crash(error),
+      )
       return member
     })
   }

@@ -31,6 +31,7 @@ export class TableOutbox {
   #stopped
   /** @type {Set<() => void>} */
   #waits = new Set()
+  #hasStarted = false
   #failuresVersion = ''
 
   /**
@@ -70,14 +71,14 @@ export class TableOutbox {
     await Promise.all(this.#tables.replicas.map(prepareOne))
     await this.#election.join(signal)
     await this.#until(() => !this.#election.isWon || this.#tables.areBound, signal)
+    this.#hasStarted = true
     this.#changed()
   }
 
   #changed() {
     if (this.#ending.signal.aborted) return
     const host = this.#host
-    const { all, tails } = this.#tables
-    this.#hold.restore(all.map(({ hold }) => hold))
+    this.#hold.restore(this.#tables.all.map(({ hold }) => hold))
     this.#noteLosses()
 
     const isWon = this.#election.isWon
@@ -86,6 +87,15 @@ export class TableOutbox {
       this.#term ??= new Term({ host, tables: this.#tables, election: this.#election, hold: this.#hold })
     this.#term?.changed()
 
+    // Until then, the counts of an outbox of records that this one replaces are truer.
+    if (this.#hasStarted) this.#publish()
+    for (const check of [...this.#waits]) check()
+  }
+
+  #publish() {
+    const host = this.#host
+    const { all, tails } = this.#tables
+    const isWon = this.#election.isWon
     const sum = (/** @type {number[]} */ counts) => counts.reduce((a, b) => a + b, 0)
     const failed = sum(all.map(({ failed }) => failed.size))
     const open = sum(all.map(({ byId }) => byId.size)) + sum(tails.map(({ untaken }) => untaken.size))
@@ -98,7 +108,6 @@ export class TableOutbox {
       version !== this.#failuresVersion,
     )
     this.#failuresVersion = version
-    for (const check of [...this.#waits]) check()
   }
 
   #noteLosses() {
