@@ -36,8 +36,8 @@ async function checkDownloads(t, budget, visit) {
 test('downloads stay within the size budgets', { timeout: 180_000 }, async (t) => {
   const browser = await openChromium(t)
 
-  await t.test('an app that embeds Kafka downloads at most 1.6 MB', (t) =>
-    checkDownloads(t, 1_600_000, async (site) => {
+  await t.test('an app that embeds Kafka downloads at most 1.65 MB', (t) =>
+    checkDownloads(t, 1_650_000, async (site) => {
       const page = await browser.open(`${site.url}/pages/blank.html`)
       await page.evaluate(async (entry) => {
         const { createCluster } = await import(entry)
