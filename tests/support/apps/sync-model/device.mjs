@@ -92,9 +92,9 @@ export class Device {
   /** @type {Tab[]} */
   tabs = []
   requests = 0
-  /** @type {{ send?: keyof OUTAGES, pull?: keyof OUTAGES }} */
+  /** @type {{ send?: keyof typeof OUTAGES, pull?: keyof typeof OUTAGES }} */
   outage = {}
-  /** @type {Record<'send' | 'pull', (keyof MISHAPS)[]>} */
+  /** @type {Record<'send' | 'pull', (keyof typeof MISHAPS)[]>} */
   mishaps = { send: [], pull: [] }
 
   /**
@@ -220,7 +220,7 @@ export class Device {
 
   /**
    * Resolves with another response than the server's, if one takes its place.
-   * @param {keyof MISHAPS | undefined} mishap
+   * @param {keyof typeof MISHAPS | undefined} mishap
    * @param {AbortSignal} signal
    */
   #travel(mishap, signal) {
@@ -264,7 +264,8 @@ export class Device {
     return this.#call(tab, async () => {
       const outbox = await this.outboxOf(tab)
       for (const record of await outbox.failed()) {
-        const [edit, action] = [this.model.listed(changeOf(record)), choose()]
+        const edit = this.model.listed(changeOf(record))
+        const action = choose()
         if (!edit || !action) continue
         this.#world.note(`${tab.name}: ${action} ${edit.number}`)
         const decided = this.model.deciding(edit, action)
@@ -292,7 +293,8 @@ export class Device {
     }
 
     const withStatus = (/** @type {string} */ wanted) => PATHS.filter((path) => view[path].status === wanted)
-    const [waiting, failed] = [withStatus('waiting'), withStatus('failed')]
+    const waiting = withStatus('waiting')
+    const failed = withStatus('failed')
     for (const state of outboxes.map(({ getSnapshot }) => getSnapshot())) {
       const areCounted =
         state.failed === failed.length && (waiting.length ? state.waiting >= waiting.length : !state.waiting)

@@ -261,7 +261,7 @@ export class Model {
   }
 
   /**
-   * Takes the call of `retry` or `cancel`. Returns what to call with its result, which is undefined if its tab has closed.
+   * Takes the call of `retry` or `cancel`. Returns what to call with its result, or with nothing after a close.
    * @param {Edit} edit
    * @param {'retry' | 'cancel'} action
    */

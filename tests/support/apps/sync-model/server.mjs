@@ -9,7 +9,7 @@
  * @property {number} [flaw] the status with which the server answers this row until it is mended
  *
  * @typedef {{ id: string, path: string, row: Row | null, base: Row | null }} Change its path is 'topic/key'
- * @typedef {{ row: Row | null, version: number, until: number, author?: string }} State a row from one version to another
+ * @typedef {{ row: Row | null, version: number, until: number, author?: string }} State a row and its lifetime
  */
 
 const PAGE_ROWS = 2

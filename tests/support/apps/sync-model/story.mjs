@@ -128,7 +128,8 @@ export class Story {
 
     const pace = this.#random(4)
     if (pace > 0) await done
-    const [wanted, deadline] = [requests + (pace === 3 ? 6 : pace - 1), performance.now() + 150]
+    const wanted = requests + (pace === 3 ? 6 : pace - 1)
+    const deadline = performance.now() + 150
     await until('some requests are made', () => device.requests >= wanted || performance.now() > deadline)
     assert.deepEqual(this.#faults, [])
   }
@@ -149,14 +150,15 @@ export class Story {
   }
 
   #colleague() {
-    const [path, row] = [this.#pick(this.#paths), this.#random(3) === 0 ? null : { edit: ++this.#edits }]
+    const path = this.#pick(this.#paths)
+    const row = this.#random(3) === 0 ? null : { edit: ++this.#edits }
     this.#server.set(path, row, 'C')
     this.#note(`a colleague sets ${path}=${row?.edit ?? null} as version ${this.#server.version}`)
   }
 
   /** @param {Device} device */
   #weather(device) {
-    const kind = /** @type {keyof OUTAGES} */ (this.#pick(['offline', ...Object.keys(OUTAGES)]))
+    const kind = /** @type {keyof typeof OUTAGES} */ (this.#pick(['offline', ...Object.keys(OUTAGES)]))
     const pull = this.#random(3) > 0 ? kind : undefined
     device.outage = device.outage.send ? {} : { send: kind, pull }
     this.#note(`${device.name} has the outage ${JSON.stringify(device.outage)}`)
@@ -164,7 +166,9 @@ export class Story {
 
   /** @param {Device} device */
   #mishaps(device) {
-    const kind = /** @type {keyof MISHAPS} */ (this.#pick(['lost', 'lost', 'slow', 'slow', ...Object.keys(MISHAPS)]))
+    const kind = /** @type {keyof typeof MISHAPS} */ (
+      this.#pick(['lost', 'lost', 'slow', 'slow', ...Object.keys(MISHAPS)])
+    )
     const count = kind === 'hangs' ? 1 : this.#pick([1, 1, 2, 7])
     device.mishaps[this.#random(3) > 0 ? 'send' : 'pull'].push(...Array.from({ length: count }, () => kind))
   }
