@@ -45,7 +45,7 @@ export class Puller {
   #warnedOf = new Set()
 
   /**
-   * For the pages since one without a cursor: the rows from before that none of them has, by topic, and the last cursor.
+   * For the pages since one without a cursor: the earlier rows that none of them has, and the last cursor.
    * @type {{ unlisted: Map<string, Map<string, Packed | undefined>>, cursor: string | undefined } | undefined}
    */
   #listing
