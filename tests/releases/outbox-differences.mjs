@@ -4,7 +4,7 @@ const MINE = { edit: 1 }
 
 /**
  * What this build must find, given what 0.9.0 has found.
- * @param {object} released a PLACE.expected.json
+ * @param released a PLACE.expected.json
  * @param {string} place
  */
 export function sinceJournal(released, place) {

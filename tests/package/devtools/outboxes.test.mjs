@@ -64,7 +64,7 @@ test('the devtools open with the failed and waiting changes, and retry and cance
   await other.evaluate(({ outbox }) => outbox.stop())
   await tables.waitFor({ state: 'detached' })
   await app.evaluate(({ cluster }) =>
-    cluster.upstream({ topic: 'invoices', logLevel: 0, send() {} }).then((one) => one.tryNow()),
+    cluster.upstream({ topic: 'invoices', logLevel: 0, send: () => undefined }).then((one) => one.tryNow()),
   )
   await otherTab.close()
   await shows(frame.locator('[data-outbox=invoices]'), '[data-note=error]', 'The outbox has stopped')

@@ -240,6 +240,7 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
 
   await scene('a page is stored whole or not at all, and the state says why', async ({ server, start, notes }) => {
     const row = { topic: 'notes', key: '7', value: {} }
+    /** @type {[page: object, reason: RegExp][]} */
     const pages = [
       [{ error: 'Log in' }, /rows is a list/],
       [{ rows: [row, { ...row, key: 8 }] }, /row 1, whose key is no text/],
@@ -251,6 +252,7 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
       [new Response('<html>'), /JSON/],
       [Response.json({}, { status: 401 }), /401/],
     ]
+    /** @type {object} */
     let page = { rows: [] }
     const outbox = await start({ pull: (cursor) => page ?? server.changesSince(cursor), retry: NEVER })
     for (const [bad, reason] of pages) {
@@ -262,6 +264,13 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     page = undefined
     outbox.tryNow()
     await until('the error is gone', () => outbox.getSnapshot().error === null)
+    return outbox
+  })
+
+  await scene('it pulls by itself after pullInterval', async (app) => {
+    const outbox = await withRow(app, { pullInterval: 20 })
+    app.server.set('notes/8', {})
+    await until('it is pulled', () => app.notes.get('8'))
     return outbox
   })
 

@@ -34,3 +34,12 @@ for (const { id, error } of await outbox.failed({ limit: outbox.getSnapshot().fa
 }
 // @ts-expect-error: it takes an id
 await outbox.cancel((await outbox.failed())[0])
+
+await cluster.upstream<number>({
+  topics: ['folders', 'notes'],
+  send: ([{ topic, base }]) => post([topic, base?.json()]),
+  pull: (cursor = 0) => ({ rows: [{ topic: 'notes', key: '7', value: null }], cursor: cursor + 1 }),
+})
+console.log(outbox.getSnapshot().error?.status === 401)
+// @ts-expect-error: a page has rows
+await cluster.upstream({ topic: 'notes', send: post, pull: () => [] })

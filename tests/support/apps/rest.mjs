@@ -68,7 +68,8 @@ export function restServer() {
 /** Opens both tables. `start` opens the outbox. */
 export function openApp(t, cluster, server) {
   const kafka = cluster.kafka({ logLevel: logLevel.NOTHING })
-  const tables = Object.fromEntries(TOPICS.map((topic) => [topic, kafka.table({ topic, decode: 'json' })]))
+  const tableOf = (topic) => kafka.table({ topic, decode: 'json' })
+  const tables = { folders: tableOf('folders'), notes: tableOf('notes') }
   async function send([record]) {
     const response = await server.change(record)
     if (response.ok && record.value)

@@ -31,20 +31,11 @@ export interface UpstreamPage {
   /** True if the next page is to be pulled at once. */
   more?: boolean
 }
-export type UpstreamOptions<Cursor = unknown> = CommonUpstreamOptions<Cursor> &
-  (
-    | {
-        /** A topic of records, or one table. It counts as a table if one has opened it, it is compacted, or with `pull`. */
-        topic: string
-        topics?: undefined
-      }
-    | {
-        /** Tables, whose changes are sent in the order of their writes. See docs/browser/sync.md. */
-        topics: readonly string[]
-        topic?: undefined
-      }
-  )
-export interface CommonUpstreamOptions<Cursor = unknown> {
+export interface UpstreamOptions<Cursor = unknown> {
+  /** A topic of records, or one table. It counts as a table if one has opened it, if it is compacted, or with `pull`. */
+  topic?: string
+  /** In place of `topic`: tables, whose changes are sent in the order of their writes. See docs/browser/sync.md. */
+  topics?: readonly string[]
   /**
    * Takes records to the server, and returns the response, or `true` if the server has accepted them. If it
    * returns nothing or a parsed body, the outbox keeps its records and stops with an error.

@@ -41,7 +41,8 @@ export const keyBytesOf = (key) =>
  * @returns {Packed}
  */
 export function packed(value) {
-  if (typeof value === 'string' || !value) return value ?? null
+  if (typeof value === 'string') return value
+  if (!value) return null
   return utf8Text(value) ?? BINARY + toBase64(value)
 }
 
