@@ -267,6 +267,24 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     return outbox
   })
 
+  await scene("a row's earlier edits don't follow a later one that the server may have applied", async (app) => {
+    const { server, start, notes } = app
+    const applied = new Map()
+    let isFailing = true
+    function send([{ id, value }]) {
+      if (!applied.has(id)) applied.set(id, value.json().n)
+      return isFailing ? new Response(null, { status: 500 }) : true
+    }
+    await Promise.all([1, 2, 3].map((n) => notes.put('7', { n })))
+    const outbox = await start({ topics: undefined, topic: 'notes', send, pull: undefined })
+    await until('the last one is probed', () => applied.size === 2)
+    isFailing = false
+    await outbox.flush()
+    assert.deepEqual([...applied.values()], [1, 3])
+    server.rows.set('notes/7', { n: 3 })
+    return outbox
+  })
+
   await scene('it pulls by itself after pullInterval', async (app) => {
     const outbox = await withRow(app, { pullInterval: 20 })
     app.server.set('notes/8', {})

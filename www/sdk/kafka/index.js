@@ -45,6 +45,7 @@ export {
   eventText,
   firstPlaceOf,
   isEmptied,
+  isWellFormed,
   openReplicas,
   packed,
   recordOf,

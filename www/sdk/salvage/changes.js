@@ -24,7 +24,8 @@ export function salvagedChanges(logs, contents) {
       (topic) => group === outboxGroupOf(topic) && Object.values(metadata[topic]).some(isOfTable),
     ),
   )
-  // At a hole, a reader would forget all earlier events. This way the state is only behind.
-  const records = recordsIn(logs, journal.partitions[0].start).map(({ value }, at) => ({ value, offset: `${at}` }))
-  return changesFile(stateOf(records), bound)
+  // The events after a hole may rest on those in it. The topics' tails still have their changes.
+  const records = recordsIn(logs, journal.partitions[0].start)
+  const hole = records.findIndex(({ offset }, at) => Number(offset) !== Number(records[0].offset) + at)
+  return changesFile(stateOf(hole < 0 ? records : records.slice(0, hole)), bound)
 }

@@ -30,6 +30,12 @@ export function rowKeyOf(bytes) {
 }
 
 /**
+ * False if UTF-8 can't hold a text.
+ * @param {string} text
+ */
+export const isWellFormed = (text) => !LONE_SURROGATE.test(text)
+
+/**
  * The reverse of `rowKeyOf`.
  * @param {string} key
  */

@@ -1,5 +1,5 @@
 // Topics as tables, and the journal of their unsent changes: see docs/dev/sync.md.
-export { encoded, packed, rowKeyOf, sendable, unpacked } from './encoding.js'
+export { encoded, isWellFormed, packed, rowKeyOf, sendable, unpacked } from './encoding.js'
 export { EVENT_BYTES_MAX, Fold, createJournal, eventText } from './journal.js'
 export { openReplicas } from './open-replicas.js'
 export { Replica } from './replica.js'

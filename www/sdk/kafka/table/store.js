@@ -1,7 +1,7 @@
 // Stores a record in a table's topic, and waits until the table has read it back.
 import { KafkaJSTimeout, inMicrotask } from '../../base/index.js'
 import { within } from '../../platform/index.js'
-import { keyBytesOf, sendable } from './encoding.js'
+import { isWellFormed, keyBytesOf, sendable } from './encoding.js'
 import { CHANGE_HEADER, NOT_UPSTREAM, markOf } from './tail.js'
 
 /** @import { Producer } from '../producer/index.js' */
@@ -31,7 +31,7 @@ export async function store(replica, producer, { key, value, isChange, id, times
   const { nextOffsets } = reader
   const own = isChange ? undefined : NOT_UPSTREAM
   const headers = id ? { ...own, [CHANGE_HEADER]: markOf(id, { topic, key, value }) } : own
-  const bytes = key.isWellFormed() ? key : keyBytesOf(key)
+  const bytes = isWellFormed(key) ? key : keyBytesOf(key)
   const message = { key: bytes, value: sendable(value), timestamp: rows.timestampFor(key) ?? timestamp, headers }
   const [{ partition, baseOffset }] = await producer.send({ topic, messages: [message] })
 

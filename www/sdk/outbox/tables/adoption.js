@@ -84,9 +84,13 @@ export async function adopt(host, target) {
 async function stateOf({ admin }, topic) {
   const [own, configs] = await Promise.all([commitsOf(admin, topic), topicConfigs(admin, topic)])
   const hasLimit = COMPACTION_LIMIT in configs
-  const ofLimit = own.size === 0 && hasLimit ? await commitsOfLimit(admin, topic) : []
+  const ofLimit = hasLimit ? await commitsOfLimit(admin, topic) : []
   /** @type {Map<number, CommittedOffset>} */
-  const commits = own.size > 0 ? own : new Map(ofLimit.map((one) => [one.partition, one]))
+  const commits = new Map(own)
+  // A rebalance of a new group commits the start.
+  for (const limit of ofLimit)
+    if (Number(limit.offset) > Number(own.get(limit.partition)?.offset ?? 0) && !own.get(limit.partition)?.metadata)
+      commits.set(limit.partition, limit)
   const isMarked = [...own.values()].some(isTableCommit)
   return { commits, hasLimit, isMarked, wasQueue: !isMarked && (own.size > 0 || hasLimit) }
 }

@@ -57,17 +57,21 @@ export async function confirm(host, tables, signal) {
       ...replicas.map((replica) => catchUp(host.admin, replica, signal)),
     ])
     signal.throwIfAborted()
-    // A topic that is deleted again would never get leaders.
-    if (!journal.topicId) await createJournal(host.admin, replicas[0].topic, { waitForLeaders: false })
-    else {
-      const binds = replicas.flatMap((replica, at) => {
-        const found = starts[at]
-        return found && isUnbound(replica, found) ? bind(host, replica, { ...found, replaces: epochs[at] }, signal) : []
-      })
-      await Promise.all(binds)
-      const isCaughtUp = starts.every(Boolean) && replicas.every(({ isBehind }) => !isBehind)
-      if (binds.length === 0 && isCaughtUp && tables.areBound) return
+    if (!journal.topicId) {
+      // A topic that is deleted again would never get leaders.
+      await createJournal(host.admin, replicas[0].topic, { waitForLeaders: false })
+      continue
     }
+
+    let isCaughtUp = starts.every(Boolean)
+    // One at a time, so that the adopted changes have the order of the option `topics`.
+    for (const [at, replica] of replicas.entries()) {
+      const found = starts[at]
+      if (!found || !isUnbound(replica, found)) continue
+      isCaughtUp = false
+      await bind(host, replica, { ...found, replaces: epochs[at] }, signal)
+    }
+    if (isCaughtUp && tables.areBound && !replicas.some(({ isBehind }) => isBehind)) return
   }
 }
 

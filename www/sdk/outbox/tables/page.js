@@ -1,6 +1,6 @@
 // Checks what `pull` returns, and encodes its rows as their tables would.
 import { TabmqOptionError, asBytes, breakIfDue, messageOf } from '../../base/index.js'
-import { encoded, openReplicas, packed, sendable } from '../../kafka/index.js'
+import { encoded, isWellFormed, openReplicas, packed, sendable } from '../../kafka/index.js'
 
 /** @import { Packed } from '../../kafka/table/encoding.js' */
 /** @import { Host } from '../upstream.js' */
@@ -50,7 +50,7 @@ export async function pageOf(result, { closed }, { replicas }) {
       page.otherTopics.add(topic)
       continue
     }
-    if (typeof key !== 'string' || !key.isWellFormed()) throw refusal(`has returned row ${at}, whose key is no text`)
+    if (typeof key !== 'string' || !isWellFormed(key)) throw refusal(`has returned row ${at}, whose key is no text`)
     let stored
     try {
       if (value === undefined) throw new Error('it has no value. For a deleted row, that is null')

@@ -2,6 +2,7 @@
 import { isRejection } from '../../base/index.js'
 import { absorb } from './intake.js'
 import { Pause } from './pause.js'
+import { OF_SESSION, isUnanswered } from './statuses.js'
 
 /** @import { Item } from './tables.js' */
 
@@ -52,7 +53,7 @@ export class Probes {
     if (!this.#rest.isOn) this.#stuck.lastPlace = this.#lastPlace
   }
 
-  /** For when the first change is accepted. */
+  /** For when the first change is accepted, or none is left. */
   forget() {
     this.faultStatus = undefined
     this.#unaccepted.clear()
@@ -63,7 +64,7 @@ export class Probes {
    * may only lack the stuck one.
    * @param {string} id the stuck change
    * @param {number} status its
-   * @param {(item: Item) => Promise<{ error: Error } | undefined>} request
+   * @param {(item: Item) => Promise<{ error: Error, status?: number, isOffline?: boolean } | undefined>} request
    */
   async run(id, status, request) {
     const { host, tables, signal, maySend } = this.#parts
@@ -77,7 +78,7 @@ export class Probes {
     // It goes on in order as long as the server seems to be up. Its last probe is the newest change.
     for (let isLast = false; tried.size <= ROUND_MAX; isLast ||= tried.size === ROUND_MAX) {
       await absorb(host, tables, signal)
-      const correction = this.#correctionOf(id, skips)
+      const correction = isUnanswered(status) ? undefined : this.#correctionOf(id, skips)
       const probe = correction ?? this.#choose(skips, isLast)
       if (!probe || !maySend()) break
       const other = probe.change.id
@@ -87,7 +88,7 @@ export class Probes {
         return true
       }
       tried.add(other)
-      if (isLast) break
+      if (isLast || failure.isOffline || OF_SESSION.includes(failure.status ?? 0) || !tables.find(id)) break
       if (isUp || isRejection(failure.error)) this.#unaccepted.add(other)
       else isLast = !correction
     }

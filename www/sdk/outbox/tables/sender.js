@@ -10,6 +10,16 @@ import { absorb } from './intake.js'
 import { Pause } from './pause.js'
 import { Probes } from './probes.js'
 import { upstreamRecordOf } from './records.js'
+import {
+  BAD_GATEWAY,
+  CONFLICT,
+  CONFLICTS,
+  GONE,
+  NOT_FOUND,
+  OF_SESSION,
+  PRECONDITION_FAILED,
+  mayBeApplied,
+} from './statuses.js'
 
 /** @import { Action } from '../../kafka/table/changes.js' */
 /** @import { Packed } from '../../kafka/table/encoding.js' */
@@ -18,16 +28,6 @@ import { upstreamRecordOf } from './records.js'
 
 /** After this many tries a change is stuck, and may be at fault itself. */
 const STUCK_TRIES = 5
-const NOT_FOUND = 404
-const CONFLICT = 409
-const GONE = 410
-const PRECONDITION_FAILED = 412
-/** From here on a status is typical of an outage. */
-const BAD_GATEWAY = 502
-/** After these refusals the server may have another row, which the user should see. */
-const CONFLICTS = [CONFLICT, GONE, PRECONDITION_FAILED]
-/** These statuses are about the session, never about a change. */
-const OF_SESSION = [401, 429]
 
 /** The sends of one term. */
 export class Sender {
@@ -237,6 +237,20 @@ export class Sender {
   }
 
   /**
+   * Sends a change ahead of its turn. If the server may have applied it, the earlier ones of its row must not follow.
+   * @param {Item} item
+   */
+  async #probe(item) {
+    const { table, change } = item
+    const changes = table.entryOf(change)?.changes ?? []
+    const earlier = changes.slice(0, changes.indexOf(change)).map(({ id }) => id)
+    const failure = await this.#request([item])
+    if (failure && earlier.length > 0 && !isRejection(failure.error) && mayBeApplied(failure.status))
+      await this.#store(earlier.map((id) => ['fail', table.binding.topic, id, plainError(failure.error)]))
+    return failure
+  }
+
+  /**
    * Decides about a change that has failed alone. Resolves with false if it is to be sent again after a pause.
    * @param {string} id
    * @param {Failure} failure
@@ -252,14 +266,15 @@ export class Sender {
     const isRefused = isRejection(error)
     const mayBeAtFault = !isRefused && !hold.current && !OF_SESSION.includes(status)
     const isStuck = mayBeAtFault && (tries >= STUCK_TRIES || this.#probes.faultStatus === status)
-    if (isStuck && !isOvertaken && (await this.#probes.run(id, status, (other) => this.#request([other])))) {
+    if (isStuck && !isOvertaken && (await this.#probes.run(id, status, (other) => this.#probe(other)))) {
       this.#overtakenId = id
       return true
     }
 
     // While a deployment answers 404 to everything, that says nothing about the row.
     const isMissing = status === NOT_FOUND && value === null
-    const isKnownGone = value === null && (status === GONE || (isMissing && isStuck && isOvertaken && !this.#puller))
+    const isKnownGone =
+      value === null && ((status === GONE && isRefused) || (isMissing && isStuck && isOvertaken && !this.#puller))
     const isInConflict = isRefused && CONFLICTS.includes(status) && rowOf(item) === base
     // A new row's 409 is often about another row, as are those of hundreds behind it.
     const canWait = isInConflict && status === CONFLICT && base === null
@@ -270,7 +285,7 @@ export class Sender {
     if (!now) return true
 
     // Without a pull, it must have been there before, or the server must have refused to create it.
-    const isSure = hasPulled || ((base !== null || isCorrection) && (isRefused || status === NOT_FOUND))
+    const isSure = hasPulled || (status === NOT_FOUND ? base !== null || isCorrection : base !== null && isRefused)
     const isGone = isSure && rowOf(now) === null
     if (isKnownGone || (value === null && isGone && (isMissing || isStuck || status === PRECONDITION_FAILED))) {
       await this.#delivered([['accept', topic, id]])
@@ -281,6 +296,7 @@ export class Sender {
     const isHopeless = failsAsBefore || (isStuck && (isOvertaken || (isGone && base !== null)))
     if (!isRefused && !isHopeless && tries <= (host.options.retry.retries ?? Infinity)) return false
     await this.#store([['fail', topic, id, plainError(error)]])
+    if (!tables.head) this.#probes.forget()
     // A later change may have replaced it at once, and a correction may get another try.
     if (tables.find(id)?.change.error) {
       host.log.warn(`A change has failed: ${error.message}`, { topic, id, tries, error })
