@@ -61,6 +61,27 @@ test('a table writes', { timeout: 120_000 }, async (t) => {
     assert.ok(batches.length <= 4, `${batches.length} batches`)
   })
 
+  await t.test('update changes a copy of the latest row, and leaves a missing one alone if asked', async (t) => {
+    const tables = [tableOf(t, 'updates'), tableOf(t, 'updates')]
+    const count = (row = { n: 0 }) => Object.assign(row, { n: row.n + 1 })
+    await Promise.all(range(20).map((n) => tables[n % 2].update('a', count)))
+    const [table] = tables
+    await table.update('missing', (row) => row && count(row))
+    const updating = table.update('a', count)
+    assert.deepEqual(table.get('a'), { n: 21 })
+    await updating
+    await assert.rejects(
+      table.update('a', () => {}),
+      { option: 'value' },
+    )
+    await assert.rejects(
+      table.update('a', async (row) => row),
+      { option: 'value' },
+    )
+    await assert.rejects(table.update('a', { n: 0 }), { option: 'change' })
+    assert.deepEqual([rowsOf(table), (await recordsOf('updates')).length], [{ a: { n: 21 } }, 21])
+  })
+
   await t.test('no row turns back while two tables write', async (t) => {
     const random = seeded(1)
     const tables = [tableOf(t, 'race'), tableOf(t, 'race')]

@@ -248,6 +248,7 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
       [{ rows: [row, { topic: 'notes', key: '8' }] }, /'8' of 'notes'.*no value/],
       [{ rows: [row, { ...row, key: '8', value: 'x'.repeat(2 << 20) }] }, /max\.message\.bytes/],
       [{ rows: [row], cursor: NaN }, /cursor/],
+      [{ rows: [], next: 4 }, /'next', but no cursor/],
       [{ rows: [row], more: true }, /new cursor/],
       [new Response('<html>'), /JSON/],
       [Response.json({}, { status: 401 }), /401/],

@@ -118,9 +118,10 @@ export interface Table<T = Value, Input = T extends Value ? string | Uint8Array 
   put(this: void, key: string, value: Input, options?: TableWriteOptions): Promise<void>
   /**
    * Stores what `change` returns for the latest row, with the same promises as `put`. No other `update` of this browser
-   * or process comes between. `change` gets a copy of the row, and may be called again with a newer one.
+   * or process comes between. `change` gets a copy of the row, and may be called again with a newer one. If there is no
+   * row, it may return undefined to write nothing.
    */
-  update(this: void, key: string, change: (row: T | undefined) => Input): Promise<void>
+  update(this: void, key: string, change: (row: T | undefined) => Input | undefined): Promise<void>
   /** Removes a row, with the same promises as `put`. The key need not exist. */
   delete: (key: string, options?: TableWriteOptions) => Promise<void>
   /** One row, without a copy of all. Undefined if the key has none, or it is not loaded yet. Don't change it. */

@@ -145,7 +145,10 @@ export class Table {
       throw new TabmqOptionError('change', 'must be a function that returns the new row')
     // Each call gets a row of its own, so that it may change that in place.
     const rowOf = (/** @type {Packed} */ value) => this.#replica.view.decoded(key, value)
-    await this.#write(key, (seen) => packed(encoded(this.#decode, change(rowOf(seen)))))
+    await this.#write(key, (seen) => {
+      const row = change(rowOf(seen))
+      return row === undefined && seen === null ? undefined : packed(encoded(this.#decode, row))
+    })
   }
 
   /**

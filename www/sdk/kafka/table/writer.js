@@ -11,7 +11,7 @@ import { ReadBack, store, waitAtMost } from './store.js'
 /** @import { Packed } from './encoding.js' */
 /** @import { Replica, Write } from './replica.js' */
 
-/** @typedef {(seen: Packed) => Packed} Update */
+/** @typedef {(seen: Packed) => Packed | undefined} Update returns undefined to write nothing */
 
 /**
  * The time in which a table holds its lock. It takes the updates that wait when it begins.
@@ -105,7 +105,7 @@ export class Writer {
       else if (isChange && replica.table) write.rest = { base: this.#baseOf(write) }
       const { ended } = update || this.#mustWait ? await this.#hold(write, update, time) : this.#pass(write, time)
       await ended
-      isShown = true
+      isShown = write.value !== undefined
     } finally {
       if (!write.isPassed) this.unstoredCount--
       replica.end(write, isShown)
@@ -191,6 +191,7 @@ export class Writer {
       await session.locked
       while (!this.#isReady) await this.#getReady()
       this.#compute(write, update)
+      if (write.value === undefined) return { storing: ended, ended }
       const passed = this.#pass(write, time)
       ended = passed.ended.catch(() => {})
       return passed

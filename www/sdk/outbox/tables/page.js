@@ -27,9 +27,14 @@ const refusal = (problem) => new TabmqOptionError('pull', problem)
  * @returns {Promise<Page>}
  */
 export async function pageOf(result, { closed }, { replicas }) {
-  const { rows, cursor, more = false } = Object(result)
+  const { rows, cursor, more = false, ...others } = Object(result)
   if (!Array.isArray(rows)) throw refusal('must return { rows, cursor, more }, in which rows is a list')
   if (typeof more !== 'boolean') throw refusal('must return true or false as more')
+  const [other] = Object.keys(others)
+  if (cursor === undefined && other !== undefined)
+    throw refusal(
+      `has returned '${other}', but no cursor. Return a cursor, or for all of the server's rows only { rows }`,
+    )
   const targets = new Map(replicas.map(({ topic, configs }) => [topic, { configs, encode: encoderOf(closed, topic) }]))
   /** @type {Page} */
   const page = {
