@@ -155,6 +155,22 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     return outbox
   })
 
+  await scene("a producer's record follows a correction that has gone back to its own place", async (app) => {
+    const { server, start, kafka, folders, notes } = app
+    const outbox = await start({ retry: NEVER })
+    await notes.put('7', { bad: true })
+    await until('it has failed', () => notes.status('7') === 'failed')
+    server.before = ({ topic }) => (topic === 'folders' ? 503 : undefined)
+    await Promise.all([folders.put('f', {}), notes.put('7', { folder: 'f' })])
+    const keysSent = () => server.requests.map(({ key }) => key.text()).join('')
+    await until('it waits behind the folder', () => /^7f?7f$/.test(keysSent()))
+    await kafka.producer().send({ topic: 'notes', messages: [{ key: '7', value: '{"title":"Last"}' }] })
+    server.before = () => undefined
+    await outbox.flush()
+    assert.equal(server.all['notes/7'].title, 'Last')
+    return outbox
+  })
+
   await scene('many stuck changes let the others pass in their order', async ({ server, start, notes }) => {
     server.before = ({ key }) => (key.text().startsWith('stuck') ? 500 : undefined)
     await Promise.all(['stuck', 'free'].flatMap((name) => range(5).map((n) => notes.put(`${name}${n}`, {}))))

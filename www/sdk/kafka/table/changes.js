@@ -184,7 +184,7 @@ export class Changes {
  */
 function place(table, change, offset) {
   change.offset = offset
-  table.placedTo = Math.max(table.placedTo, change.place)
+  table.placedTo = Math.max(table.placedTo, change.place, change.otherPlace ?? 0)
 }
 
 /**
