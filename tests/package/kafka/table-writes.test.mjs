@@ -76,10 +76,13 @@ test('a table writes', { timeout: 120_000 }, async (t) => {
     )
     await assert.rejects(
       table.update('a', async (row) => row),
-      { option: 'value' },
+      { option: 'change' },
     )
     await assert.rejects(table.update('a', { n: 0 }), { option: 'change' })
-    assert.deepEqual([rowsOf(table), (await recordsOf('updates')).length], [{ a: { n: 21 } }, 21])
+    let inner
+    await table.update('a', (row) => ((inner ??= table.update('a', count)), count(row)))
+    await inner
+    assert.deepEqual([rowsOf(table), (await recordsOf('updates')).length], [{ a: { n: 23 } }, 23])
   })
 
   await t.test('no row turns back while two tables write', async (t) => {

@@ -265,8 +265,9 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
       [{ rows: [row, { ...row, key: '8', value: 'x'.repeat(2 << 20) }] }, /max\.message\.bytes/],
       [{ rows: [row], cursor: NaN }, /cursor/],
       [{ rows: [], next: 4 }, /'next', but no cursor/],
+      [{ rows: [{ ...row, topic: 'note' }] }, /'note', which is not among topics/],
       [{ rows: [row], more: true }, /new cursor/],
-      [new Response('<html>'), /JSON/],
+      [new Response('<html>'), /200, but not with JSON/],
       [Response.json({}, { status: 401 }), /401/],
     ]
     /** @type {object} */
@@ -299,6 +300,15 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     await outbox.flush()
     assert.deepEqual([...applied.values()], [1, 3])
     server.rows.set('notes/7', { n: 3 })
+    return outbox
+  })
+
+  await scene('neither junk in the journal nor an outbox for one of the tables stops the others', async (app) => {
+    const outbox = await withRow(app)
+    const messages = ['junk', '{"version":1,"id":"x","type":"step"}'].map((value) => ({ value }))
+    await app.kafka.producer().send({ topic: '__changes', messages })
+    await assert.rejects(app.start({ topics: ['notes'] }), { option: 'topics', message: /with 'folders'/ })
+    await app.folders.put('f', {})
     return outbox
   })
 
@@ -378,6 +388,8 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     server.before = (record) => (server.apply(record), 504)
     await notes.put('7', { title: 'Mine' })
     await until('its response is lost', () => outbox.getSnapshot().failing === 1)
+    server.set('notes/6', {})
+    await until('the new row is pulled', () => notes.get('6') ?? void outbox.tryNow())
     server.set('notes/7', null)
     server.set('notes/8', {})
     await until('the deletion is pulled', () => notes.get('8') ?? void outbox.tryNow())

@@ -38,11 +38,15 @@ export function checkOptions(given) {
   if (!send) throw new TabmqOptionError('send', 'is required: a function that takes records to the server')
   const topics = topicsOf(options)
   const [topic] = topics
-  const deadLetterTopic = appTopicOf(options.deadLetterTopic ?? letterTopicOf(topic), 'deadLetterTopic')
-  if (deadLetterTopic === topic) throw new TabmqOptionError('deadLetterTopic', 'must be another topic')
-  if (options.deadLetterTopic !== undefined && topics.length > 1)
-    throw new TabmqOptionError('deadLetterTopic', 'is for one topic')
   const isForTables = Boolean(options.topics ?? options.pull)
+  const named = options.deadLetterTopic
+  if (named !== undefined && topics.length > 1) throw new TabmqOptionError('deadLetterTopic', 'is for one topic')
+  // Tables only read it, for the letters of an earlier outbox.
+  const deadLetterTopic =
+    isForTables && named === undefined
+      ? letterTopicOf(topic)
+      : appTopicOf(named ?? letterTopicOf(topic), 'deadLetterTopic')
+  if (deadLetterTopic === topic) throw new TabmqOptionError('deadLetterTopic', 'must be another topic')
   return { ...options, send, topic, topics, isForTables, deadLetterTopic, retry: check(options.retry, RETRY) }
 }
 

@@ -8,6 +8,7 @@ import { answerDevtools } from './devtools-channel.js'
 import { late, stopped } from './errors.js'
 import { newestTab } from './newest-tab.js'
 import { checkOptions } from './options.js'
+import { claimTopics } from './overlaps.js'
 import { RecordOutbox } from './record-outbox.js'
 import { serial } from './serial.js'
 import { SharedError } from './shared-error.js'
@@ -148,6 +149,7 @@ export class Upstream {
   async #start() {
     const { topic, topics, isForTables, pull, pullInterval } = this.#options
     const { signal } = this.#stopping
+    claimTopics(this.#cluster.closed, topics, signal)
     const [{ clusterId }, configs] = await Promise.all([
       this.#admin.describeCluster(),
       isForTables ? undefined : topicConfigs(this.#admin, topic).catch(unlessUnknown),

@@ -13,7 +13,7 @@ const SMALL_STEP = 2 ** -20
  * What a sender does. The second item is the table's name.
  * @typedef {['advance', string, positions: number[]]
  *   | ['row', string, key: string, value?: Packed]
- *   | ['gone', string, key: string]
+ *   | ['pulled', string, key: string]
  *   | ['take', string, change: Written]
  *   | ['place', string, id: string, offset: number]
  *   | ['release', string, key: string]
@@ -105,7 +105,8 @@ export class Changes {
     const epoch = this.tables.get(binding.topic)?.epoch
     if (epoch !== undefined && replaces !== undefined && replaces !== epoch) return
     const table = new TableChanges(binding, id)
-    table.placedTo = this.lastPlace
+    // Its earlier records go ahead of what was written to the other tables since they were bound.
+    table.placedTo = Math.max(0, ...Array.from(this.tables.values(), ({ placedTo }) => placedTo))
     this.tables.set(binding.topic, table)
     this.#act([table], actions)
   }
@@ -130,7 +131,7 @@ export class Changes {
       const table = /** @type {TableChanges} */ (this.tables.get(action[1]))
       if (action[0] === 'advance') table.binding.positions = action[2]
       else if (action[0] === 'row') table.setRow(action[2], action[3])
-      else if (action[0] === 'gone') table.noteDeletion(action[2])
+      else if (action[0] === 'pulled') table.notePull(action[2])
       else if (action[0] === 'take') this.#take(tables, table, action[2])
       else if (action[0] === 'release') table.release(action[2])
       else if (action[0] === 'cursor') table.cursor = action[2]

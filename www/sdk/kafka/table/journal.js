@@ -56,8 +56,13 @@ export class Fold {
       const isCheckpoint = event?.type === 'checkpoint' && (isFirst || event.at === this.next)
       this.next = Number(offset) + 1
       this.size = (isFirst || isCheckpoint ? 0 : this.size) + (value?.length ?? 0)
-      if (isFirst) this.state = event?.type === 'checkpoint' ? Changes.from(event) : new Changes()
-      if (event) this.state.apply(event)
+      if (isFirst) this.state = new Changes()
+      try {
+        if (isFirst && event?.type === 'checkpoint') this.state = Changes.from(event)
+        else if (event) this.state.apply(event)
+      } catch {
+        // Only a program can have written it. Every reader gets just as far in it, and no table may stop for it.
+      }
       this.hasEvents = !isCheckpoint
     }
     this.#changed(this.state !== before)

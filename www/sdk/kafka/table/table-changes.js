@@ -26,7 +26,7 @@ const RECENT_MAX = 256
  * @property {PlainError | undefined} [error] set while it is failed
  * @property {boolean | undefined} [isCorrection] it has replaced a failed change
  * @property {number | undefined} [otherPlace] a correction's own place, or the failed change's once it has gone back
- * @property {boolean | undefined} [isOverDeletion] a pull has brought a deletion of its row
+ * @property {boolean | undefined} [isOverPull] a pull has brought news of its row since it was written
  * @property {PlainError | undefined} [lastRefusal] set while it is sent once more after a correction
  *
  * @typedef {Written & Standing} Change
@@ -292,8 +292,8 @@ export class TableChanges {
   }
 
   /** @param {string} key */
-  noteDeletion(key) {
-    for (const change of this.entries.get(key)?.changes ?? []) change.isOverDeletion = true
+  notePull(key) {
+    for (const change of this.entries.get(key)?.changes ?? []) change.isOverPull = true
   }
 
   /** @param {string} key */

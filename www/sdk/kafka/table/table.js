@@ -147,6 +147,10 @@ export class Table {
     const rowOf = (/** @type {Packed} */ value) => this.#replica.view.decoded(key, value)
     await this.#write(key, (seen) => {
       const row = change(rowOf(seen))
+      if (row instanceof Promise) {
+        row.catch(() => {})
+        throw new TabmqOptionError('change', 'must return the new row itself, so it must not be async')
+      }
       return row === undefined && seen === null ? undefined : packed(encoded(this.#decode, row))
     })
   }

@@ -101,9 +101,11 @@ export class Writer {
     this.unstoredCount++
     replica.begin(write)
     try {
+      if (!update && isChange && replica.table) write.rest = { base: this.#baseOf(write) }
+      const held = update || this.#mustWait ? this.#hold(write, update, time) : undefined
+      // The update has its turn already, because its function may write too.
       if (update) this.#preview(write, update)
-      else if (isChange && replica.table) write.rest = { base: this.#baseOf(write) }
-      const { ended } = update || this.#mustWait ? await this.#hold(write, update, time) : this.#pass(write, time)
+      const { ended } = held ? await held : this.#pass(write, time)
       await ended
       isShown = write.value !== undefined
     } finally {

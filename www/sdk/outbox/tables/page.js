@@ -51,6 +51,8 @@ export async function pageOf(result, { closed }, { replicas }) {
     const { topic = replicas.length === 1 ? replicas[0].topic : undefined, key, value } = Object(row)
     if (typeof topic !== 'string') throw refusal(`has returned row ${at} without the name of its topic`)
     const target = targets.get(topic)
+    if (!target && page.cursor === undefined)
+      throw refusal(`has returned all rows, but some are for '${topic}', which is not among topics`)
     if (!target) {
       page.otherTopics.add(topic)
       continue

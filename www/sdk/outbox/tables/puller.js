@@ -176,7 +176,10 @@ export class Puller {
       const response = /** @type {Response} */ (result)
       const verdict = response.ok && !response.redirected ? 'accepted' : await judge(() => response, POLICY)
       if (typeof verdict !== 'string') return verdict
-      result = await response.json()
+      result = await response.json().catch((cause) => {
+        const error = new Error(`The server has answered pull with ${response.status}, but not with JSON`, { cause })
+        throw cause?.name === 'SyntaxError' ? Object.assign(error, { status: response.status }) : cause
+      })
     }
 
     const page = await pageOf(result, host, tables)
@@ -207,12 +210,12 @@ export class Puller {
       for (const [key, value] of unlisted?.get(topic) ?? []) if (value === knownRow(replica, key)) pulled.set(key, null)
 
       for (const [key, value] of pulled) {
-        const hasChange = Boolean(table?.entries.get(key)?.changes.length)
-        if (value !== knownRow(replica, key)) actions.push(['row', topic, key, value])
-        // The deleted row may be that of a change whose response was lost, so it is news even if none was known.
-        else if (value === null && hasChange && !unlisted) actions.push(['gone', topic, key])
-        else continue
-        isUnderChange ||= hasChange
+        const isNew = value !== knownRow(replica, key)
+        if (isNew) actions.push(['row', topic, key, value])
+        // A deleted row may be that of a change whose response was lost, so it is news even if none was known.
+        if (!table?.entries.get(key)?.changes.length || !(isNew || (value === null && !unlisted))) continue
+        actions.push(['pulled', topic, key])
+        isUnderChange = true
       }
     }
 

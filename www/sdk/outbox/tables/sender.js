@@ -147,9 +147,7 @@ export class Sender {
     const { send, timeout } = host.options
     const records = batch.map((item) => upstreamRecordOf(item, item.table.baseOf(item.change)))
     const sent = batch.map(({ table, change: { id, key } }) => ({ topic: table.binding.topic, id, key }))
-    const isOverRow = batch.some(
-      ({ table, change }) => change.isOverDeletion || rowOf({ table, change }) !== table.baseOf(change),
-    )
+    const isOverPull = batch.some(({ change }) => change.isOverPull)
     const { writeCount } = tables
     const readTo = new Map(tables.replicas.map(({ topic, rows }) => [topic, rows?.reader.nextOffsets ?? []]))
     const wasOffline = network.track()
@@ -168,7 +166,7 @@ export class Sender {
       const accepts = sent.map(({ topic, id }, at) =>
         answers[at] === undefined ? ['accept', topic, id] : ['accept', topic, id, answers[at]],
       )
-      return this.#delivered(accepts, isOverRow ? this.#puller?.rewind() : undefined)
+      return this.#delivered(accepts, isOverPull ? this.#puller?.rewind() : undefined)
     }
 
     /** @type {Action[]} */
