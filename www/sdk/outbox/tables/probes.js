@@ -6,7 +6,7 @@ import { OF_SESSION, isUnanswered } from './statuses.js'
 
 /** @import { Item } from './tables.js' */
 
-/** The least time between two rounds without success, in ms. A probe that meets the end of an outage changes the order. */
+/** The least time between two failed rounds, in ms. A probe that meets the end of an outage changes the order. */
 const REST_MS = 1000
 /** How many changes in a row one round tries while the server shows that it is up. */
 const ROUND_MAX = 250

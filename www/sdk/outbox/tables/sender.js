@@ -39,7 +39,7 @@ export class Sender {
   #size
   /** The change that the pause is for, and how often it has paused. */
   #paused = { id: '', count: 0 }
-  /** The stuck change after which the server has accepted a probe. That counts against it only if it fails once more. */
+  /** The stuck change after which the server has accepted a probe. That counts only if it fails once more. */
   #overtakenId = ''
   /** How often the pause was ended early. */
   #wakes = 0
