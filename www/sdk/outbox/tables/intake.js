@@ -54,18 +54,16 @@ export async function absorb(host, tables, signal, { chain, result } = {}) {
 }
 
 /**
- * The records of all tails by their timestamps, but those of a partition in its order.
+ * The records of all tails by their timestamps, but those of a partition in its order. A write that has waited for its
+ * table has the time of its call, and takes the records before it along.
  * @param {Tables} tables
  */
 function inOrder({ tails }) {
   const all = tails.flatMap(({ table, partitions }) =>
     partitions.flatMap((records) => {
-      let time = 0
-      return records.map((record) => ({
-        topic: table.binding.topic,
-        record,
-        time: (time = Math.max(time, record.timestamp)),
-      }))
+      const timed = records.map((record) => ({ topic: table.binding.topic, record, time: record.timestamp }))
+      for (let at = timed.length - 2; at >= 0; at--) timed[at].time = Math.min(timed[at].time, timed[at + 1].time)
+      return timed
     }),
   )
   return all.sort((a, b) => a.time - b.time)
