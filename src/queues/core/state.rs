@@ -38,6 +38,8 @@ pub struct Queues {
     pub(crate) limits: Limits,
     pub(crate) store: Store,
     pub(crate) loading: Loading,
+    /// See `set_has_fenced`.
+    pub(crate) has_fenced: bool,
     /// Describes, in words, what loading has created in place of lost definitions.
     pub(crate) repairs: Vec<String>,
     pub(crate) users: SortedMap<Name, User>,
@@ -83,6 +85,7 @@ impl Queues {
             limits: Limits::default(),
             store: Store::new(options.cache_bytes),
             loading: Loading::default(),
+            has_fenced: true,
             repairs: Vec::new(),
             users: SortedMap::new(),
             vhosts: SortedMap::new(),

@@ -120,7 +120,11 @@ impl Queues {
         let has_leaving = !queue.leaving.is_empty();
         let has_source = queue.source.is_some();
         let is_awaited = !queue.awaited_by.is_empty();
-        if queue.dead.is_enabled {
+        if has_leaving && !self.has_fenced && !queue.is_delay() {
+            // The predecessor may still store an ack, which could not take a dead letter back.
+            self.work_list.waiting_queues.insert(id);
+            self.store_deaths(id);
+        } else if queue.dead.is_enabled {
             self.forward_dead_letters(id);
         } else if has_leaving {
             self.route_leaving(id);

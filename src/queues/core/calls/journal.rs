@@ -1,5 +1,6 @@
 //! The server's calls for the journal: writing, reading again, trimming, and a full disk.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use bytes::Bytes;
@@ -58,9 +59,19 @@ impl Queues {
         self.wake();
     }
 
+    /// Sets whether the predecessor is fenced, and all its tombstones were found. Until then, dead
+    /// entries wait in their queues, where `removals_found` reaches them. That keeps no disk full,
+    /// since a dead letter frees nothing before its commit.
+    pub fn set_has_fenced(&mut self, has_fenced: bool) {
+        if !std::mem::replace(&mut self.has_fenced, has_fenced) && has_fenced {
+            self.wake();
+        }
+    }
+
     /// Applies tombstones with these keys, which were written ahead of other records. If another
     /// server wrote them, this one still has their messages.
     pub fn removals_found(&mut self, keys: &[Bytes]) {
+        let mut maybe_leaving = BTreeMap::<_, BTreeSet<_>>::new();
         for key in keys {
             let Ok(Key::Entry(id, message)) = Key::read(key) else {
                 continue;
@@ -72,9 +83,37 @@ impl Queues {
                 self.remove_settled_elsewhere(id, &entry);
             } else if queue.held.get(message.0).is_some() {
                 queue.removed_while_held.insert(message);
+            } else if !queue.leaving.is_empty() {
+                maybe_leaving.entry(id).or_default().insert(message);
             }
         }
+        for (id, messages) in maybe_leaving {
+            self.remove_leaving(id, &messages);
+        }
         self.wake();
+    }
+
+    /// Removes the leaving entries that another server has settled. It takes one pass, because a
+    /// whole backlog may have expired.
+    fn remove_leaving(&mut self, id: QueueId, messages: &BTreeSet<MessageId>) {
+        let Some(queue) = self.queues.get_mut(&id) else {
+            return;
+        };
+        let mut settled = Vec::new();
+        queue.leaving.retain(|leaving| {
+            let is_settled = messages.contains(&leaving.entry.message);
+            if is_settled {
+                queue.selection.causes.remove(&leaving.entry.message);
+                settled.push(*leaving);
+            }
+            !is_settled
+        });
+        for leaving in settled {
+            if leaving.is_leased {
+                self.store.end_lease(leaving.entry.message);
+            }
+            self.remove_settled_elsewhere(id, &leaving.entry);
+        }
     }
 
     /// Removes an entry that another server has settled. The tombstones are written again, because

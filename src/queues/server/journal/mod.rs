@@ -232,9 +232,10 @@ impl Journal {
         let Phase::Loading(load, has_fenced) = &mut self.phase else {
             return Ok(None);
         };
-        let Some((queues, end, reports)) = load.advance(now, net, &partition)? else {
+        let Some((mut queues, end, reports)) = load.advance(now, net, &partition)? else {
             return Ok(None);
         };
+        queues.set_has_fenced(*has_fenced);
 
         let tail = Tail::new(self.fence.clone(), *has_fenced, end, pages.clone());
         let paging = Paging::new(pages);
@@ -282,6 +283,7 @@ impl Journal {
             self.written.pop_front();
             open.trim.schedule(now);
         }
+        queues.set_has_fenced(open.tail.has_fenced());
         open.removals.commit(queues, &mut open.tail);
 
         let stall = match writer.refusal(now) {

@@ -74,6 +74,11 @@ impl Tail {
         self.end
     }
 
+    /// True once this server's fence is committed, and all records before it were read.
+    pub(crate) fn has_fenced(&self) -> bool {
+        self.has_fenced
+    }
+
     /// Takes a committed batch. False if the records before it must be read first.
     pub(crate) fn follows(
         &mut self,

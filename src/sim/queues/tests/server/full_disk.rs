@@ -4,7 +4,7 @@ use tabmq_log::io::IoError;
 use tabmq_queue_server::{JOURNAL_TOPIC, SocketId, State};
 use tabmq_queue_sim::methods::*;
 use tabmq_queue_sim::{Harness, Method};
-use tabmq_queues::Table;
+use tabmq_queues::{Table, Value};
 
 use crate::support::*;
 
@@ -169,6 +169,59 @@ fn a_successor_applies_the_acks_that_its_predecessor_stores_on_a_full_disk() {
         },
     );
     assert_eq!(number_of(&h.next_delivery(late).message.body), 3);
+}
+
+#[test]
+fn an_ack_that_the_predecessor_stores_leaves_no_dead_letter() {
+    let ttl = ("x-message-ttl", Value::I64(5000));
+    let at_least_once = vec![
+        ttl.clone(),
+        ("x-queue-type", Value::text("quorum")),
+        ("x-overflow", Value::text("reject-publish")),
+        ("x-dead-letter-strategy", Value::text("at-least-once")),
+    ];
+    for (settings, dead) in [
+        (vec![ttl], all(1..3)),
+        (at_least_once, all(1..3)),
+        (vec![("x-max-length", Value::I64(1))], all(1..2)),
+    ] {
+        println!("{settings:?}");
+        let mut h = with_quota(8, 1);
+        let mut arguments = Table::default();
+        arguments.set("x-dead-letter-exchange", Value::text(""));
+        arguments.set("x-dead-letter-routing-key", Value::text("dead"));
+        for (name, value) in settings {
+            arguments.set(name, value);
+        }
+        let early = h.connect();
+        h.call(early, declare_queue("dead", Table::default()));
+        h.call(early, declare_queue("short", arguments));
+        let tags = [0, 1, 2].map(|number| {
+            h.publish(early, &message("", "short", body(number, 1)));
+            h.get(early, "short", false).unwrap().tag
+        });
+        h.call(early, Method::TxSelect);
+        fill(&mut h, 10_000, |number| number == 0);
+        h.run_for(5 * SECOND);
+
+        // In the successor the held messages are ready, so they expire or overflow.
+        let server = h.start_server();
+        h.run_for(SECOND);
+        h.send(early, ack(tags[0]));
+        assert_eq!(h.call(early, Method::TxCommit), Method::TxCommitOk);
+        assert_eq!(h.state_of(server), State::Blocked("diskFull"));
+
+        let ids = h.world.ids();
+        set_quotas(&mut h, &ids, 10 * QUOTA);
+        wait_for_state(&mut h, server, State::Running);
+        h.run_for(SECOND);
+        let late = h.connect();
+        let letters = h.drain(late, "dead");
+        assert_eq!(
+            Vec::from_iter(letters.iter().map(|body| number_of(body))),
+            dead
+        );
+    }
 }
 
 const QUOTA: usize = 6_000_000;
