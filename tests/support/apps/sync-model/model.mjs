@@ -290,11 +290,13 @@ export class Model {
       return lost && `${lost.number} is lost`
     }
 
-    const last = edits
+    // Two deletions look alike, and one that was not acknowledged may not be stored.
+    const candidates = edits
       .filter((edit) => !edit.isCancelled && isDeepStrictEqual(row, edit.row ?? null))
-      .findLast((edit) => !edits.some((other) => isStored(other) && precedes(edit, other)))
-    if (!last) return 'that is not its last edit'
-    if (status === 'failed') return this.#mayFail(last) ? undefined : 'it has no reason to fail'
+      .filter((edit) => !edits.some((other) => isStored(other) && precedes(edit, other)))
+    if (candidates.length === 0) return 'that is not its last edit'
+    if (status === 'failed')
+      return candidates.some((edit) => this.#mayFail(edit)) ? undefined : 'it has no reason to fail'
     // Behind a stuck change, one that the server does not take keeps its place.
     const mayBeStuck = !this.#server.isMended && this.#open.some(({ row }) => row?.flaw === POISON)
     const isBlocked = mayBeStuck && edits.some(({ isObjected }) => isObjected)
