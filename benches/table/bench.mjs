@@ -42,7 +42,8 @@ export async function measure() {
       row('1,000 overlapping puts', small, 'overlapping'),
       row('one awaited put', small, 'awaited'),
       row('from a put until a second tab shows it', small, 'shown'),
-      row('loading 100,000 rows', large, 'load'),
+      row('loading 100,000 rows that the server has', large, 'loadSent'),
+      row('loading 100,000 unsent rows', large, 'load'),
       row('the same, with opening the database or cluster', large, 'openAndLoad'),
       row('one awaited put with 100,000 rows', large, 'largePut'),
       ['the same, divided by that with 100 rows', '', ...growth, ''],
@@ -81,8 +82,10 @@ async function largeTable(call, kind) {
   for (let from = 0; from < LARGE; from += FILL_STEP) await call('putAll', from, from + FILL_STEP)
   const times = await call('reload', kind, LARGE)
   const largePut = await call('putEach', AWAITED)
+  await call('deliver')
+  const { load: loadSent } = await call('reload', kind, LARGE)
   await call('destroy')
-  return { ...times, smallPut, largePut }
+  return { ...times, loadSent, smallPut, largePut }
 }
 
 /**

@@ -11,6 +11,7 @@ import { openTabmq } from './tabmq.js'
  * @typedef {object} Store
  * @property {() => Promise<{ get(key: string): Row | undefined }>} load reads all rows into memory
  * @property {() => Promise<unknown>} startOutbox
+ * @property {() => Promise<unknown>} [deliver] empties the outbox, if a load depends on that
  * @property {(key: string, value: Row) => Promise<unknown>} put resolves when the row and its outbox entry are flushed
  * @property {(key: string, listener: (value: Row | undefined) => void) => unknown} watch
  * @property {() => Promise<unknown>} close
@@ -40,6 +41,7 @@ export async function open(kind) {
   await store.startOutbox()
 }
 
+export const deliver = async () => void (await store.deliver?.())
 export const close = () => store.close()
 export const destroy = () => store.destroy()
 

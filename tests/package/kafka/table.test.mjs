@@ -126,8 +126,8 @@ test('a table follows resets, also in a worker', async (t) => {
 
 test('an idle table does not use up an injected fault', async (t) => {
   const { cluster } = await withTopic(t)
-  // Its last request for the start may follow `ready`, but not the reading of a new record.
-  await cluster.kafka({ clientId: 'idle' }).table({ topic }).put('a', '1')
+  // Its last request for the start may follow `ready`.
+  await cluster.kafka({ clientId: 'idle' }).table({ topic }).sync()
   const fault = cluster.injectFault({ api: 'Metadata', clientId: 'idle', error: 'LEADER_NOT_AVAILABLE' })
   await assert.rejects(fault.fired({ timeout: 1500 }), /1500/)
 })

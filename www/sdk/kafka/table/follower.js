@@ -28,7 +28,7 @@ const isTemporary = (error) => error.retriable || isMissing(error) || /Timeout/.
  * @property {import('../kafka.js').Shared} shared
  * @property {string} topic
  * @property {import('../common/logger.js').Logger} log
- * @property {(error: Failure) => boolean} [isUnseen] true for an error that counts as a missing topic
+ * @property {boolean} [isOptional] true if most clusters lack the topic. It also counts as missing if it is hidden
  * @property {(isFirst: boolean) => Promise<void> | undefined} [create] creates the missing topic, if that is wanted
  * @property {(reader: Reader) => Promise<Sink>} openSink
  * @property {(sink: Sink) => void} onLoad
@@ -158,12 +158,10 @@ export class Follower {
 
   /** Replaces the reader if it has ended, or if its topic was deleted or created again. */
   async #currentReader() {
-    const { topic, create, isUnseen } = this.#parts
+    const { create } = this.#parts
     for (;;) {
       const last = this.reader
-      const topicId = await topicIdOf(this.admin, topic).catch((error) =>
-        isMissing(error) || isUnseen?.(error) ? null : Promise.reject(error),
-      )
+      const topicId = await this.#topicId()
       this.#ending.signal.throwIfAborted()
 
       const creating = topicId === null && create?.(!this.reader)
@@ -172,6 +170,14 @@ export class Follower {
       // If another call has replaced the reader meanwhile, this answer may be the older one.
       else if (this.reader === last) return this.#openReader(topicId)
     }
+  }
+
+  async #topicId() {
+    const { topic, isOptional } = this.#parts
+    // Asking for a missing topic by its name takes several requests, of which the last comes late.
+    if (isOptional && !this.reader?.topicId)
+      return (await this.admin.describeTopics()).topics.find(({ name }) => name === topic)?.topicId ?? null
+    return topicIdOf(this.admin, topic).catch((error) => (isMissing(error) ? null : Promise.reject(error)))
   }
 
   /** @param {string | null} topicId */

@@ -1,5 +1,5 @@
 // Follows the journal of changes for all tables and outboxes of this thread, and appends to it.
-import { CHANGES_TOPIC, KafkaJSError, NewerStateError, inMicrotask, isDenial } from '../../base/index.js'
+import { CHANGES_TOPIC, KafkaJSError, NewerStateError, inMicrotask } from '../../base/index.js'
 import { randomText } from '../../platform/index.js'
 import { replicationFactorOf } from '../admin/index.js'
 import { KEEP } from '../consumer/index.js'
@@ -160,7 +160,7 @@ export class Journal {
       shared: { ...shared, log: quiet },
       topic: CHANGES_TOPIC,
       log: shared.log.namespace('Table'),
-      isUnseen: isDenial,
+      isOptional: true,
       openSink: async () => {
         const fold = new Fold((isNew) => fold === this.fold && this.#tell(isNew))
         return fold

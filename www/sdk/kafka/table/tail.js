@@ -105,9 +105,11 @@ export class Tail {
     const { topic } = this.table.binding
     const mark = message.headers[CHANGE_HEADER]?.toString()
     const marked = mark?.slice(0, mark.indexOf(' '))
-    const id = marked && mark === markOf(marked, { topic, key, value }) ? marked : undefined
+    const known = marked ? this.table.byId.get(marked) : undefined
+    const isSame = known?.key === key && known.value === value
+    const id = isSame ? known.id : marked && mark === markOf(marked, { topic, key, value }) ? marked : undefined
     const kind = isChange(message) ? 'change' : id === COPY ? 'copy' : 'row'
-    const isUntaken = kind === 'change' && !(id && this.table.knows(id))
+    const isUntaken = kind === 'change' && !isSame && !(id && this.table.knows(id))
     const headers = isUntaken ? message.headers : undefined
     const timestamp = Number(message.timestamp)
     /** @type {TailRecord} */
@@ -120,7 +122,7 @@ export class Tail {
     if (key === null) return
     if (kind === 'row') this.lastRows.set(key, record)
     else if (isUntaken) this.lastChanges.set(key, record)
-    else if (kind === 'change') this.lastChanges.delete(key)
+    else if (kind === 'change' && this.lastChanges.size > 0) this.lastChanges.delete(key)
   }
 
   /**

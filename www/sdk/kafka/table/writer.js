@@ -46,10 +46,10 @@ export class Writer {
    */
   #lastProducer
   /**
-   * Settles when the last write that was passed on has ended.
-   * @type {Promise<unknown> | undefined}
+   * The last writes that were passed on together.
+   * @type {{ storing: ReturnType<typeof store>, journaling: Promise<unknown> | undefined, ended: Promise<void> } | undefined}
    */
-  #lastEnd
+  #last
   /** @type {import('./journal.js').Journal['heldWrites']} */
   #held
   /** @type {Promise<void> | undefined} */
@@ -59,7 +59,7 @@ export class Writer {
   #onIdle = () => {}
   #pendingCount = 0
 
-  /** The number of writes that are not acknowledged yet. */
+  /** Above 0 while writes are not acknowledged yet. */
   unstoredCount = 0
 
   /**
@@ -151,7 +151,6 @@ export class Writer {
     const turn = passed.catch(() => earlier.find(([writer]) => writer === this)?.[1])
     this.#held.set(this, turn)
     turn.then(() => this.#held.get(this) === turn && this.#held.delete(this))
-    // The producer announces a write only when it gets it.
     announceWrite(
       this.#shared.closed,
       topic,
@@ -166,7 +165,7 @@ export class Writer {
 
   async #getReady() {
     if (!this.#replica.configs.isWritable) return this.#open()
-    await this.#lastEnd
+    await this.#last?.ended.catch(() => {})
     this.#lastProducer = undefined
   }
 
@@ -208,7 +207,7 @@ export class Writer {
     const problem = `The update was not sent, because the table of '${replica.topic}' was not free`
     const locked = waitAtMost(DELIVERY_MS, problem, async (waiting) => {
       // The view would show those writes in place of another tab's later update.
-      await this.#lastEnd
+      await this.#last?.ended.catch(() => {})
       const release = await lockTable(replica.rows?.reader.topicId ?? replica.topic, waiting)
       waiting.addEventListener('abort', release)
       await replica.catchUp(waiting).catch((error) => {
@@ -278,9 +277,17 @@ export class Writer {
     const change = { key, value, timestamp: time ?? Date.now(), base }
     const event = isJournaled ? journal?.write(table.binding, change) : undefined
     const storing = store(replica, producer, { key, value, isChange, id: event?.id, timestamp: time })
-    const ended = this.#store(storing, event)
-    this.#lastEnd = ended.catch(() => {})
-    return { storing, ended }
+    if (this.#last?.storing === storing && this.#last.journaling === event?.stored) this.unstoredCount--
+    else {
+      this.#last = { storing, journaling: event?.stored, ended: this.#store(storing, event) }
+      // The producer announces a write only when it gets it.
+      announceWrite(
+        this.#shared.closed,
+        replica.topic,
+        storing.catch(() => {}),
+      )
+    }
+    return this.#last
   }
 
   /**
