@@ -303,6 +303,18 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     return outbox
   })
 
+  await scene("an outage of 500 takes no row's later edit past its folder", async (app) => {
+    const { server, start, folders, notes } = app
+    server.before = () => 500
+    await Promise.all([notes.put('7', {}), folders.put('f', {}), notes.put('7', { folder: 'f' })])
+    const outbox = await start()
+    await until('the folder is probed', () => server.requests.some(({ topic }) => topic === 'folders'))
+    server.before = ({ topic }) => (server.applied.length === 0 && topic === 'folders' ? 500 : undefined)
+    await outbox.flush()
+    assert.deepEqual(server.applied, ['notes/7', 'folders/f', 'notes/7'])
+    return outbox
+  })
+
   await scene('neither junk in the journal nor an outbox for one of the tables stops the others', async (app) => {
     const outbox = await withRow(app)
     const messages = ['junk', '{"version":1,"id":"x","type":"step"}'].map((value) => ({ value }))

@@ -10,7 +10,7 @@ import {
 } from '../base/index.js'
 import { closingForMany, defaultMemoryBytes, sortConfigs, within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
-import { Kafka, Sends } from '../kafka/index.js'
+import { Kafka, Sends, passAllRecords } from '../kafka/index.js'
 import { BrokerPolls } from './broker-polls.js'
 import { brokerConfig } from './broker-config.js'
 import { Catalog } from './catalog.js'
@@ -560,6 +560,7 @@ export class Cluster {
 
   /** Shuts the brokers of a data folder down, after they have got the sends of this moment. */
   #halt() {
+    passAllRecords()
     Sends.passAllCollected()
     this.#workers.haltAll()
   }

@@ -37,6 +37,7 @@ export {
 export {
   CHANGE_HEADER,
   COPY,
+  DELIVERY_MS,
   EVENT_BYTES_MAX,
   Fold,
   byPlace,
@@ -48,6 +49,7 @@ export {
   isWellFormed,
   openReplicas,
   packed,
+  passAllRecords,
   recordOf,
   rowKeyOf,
   sendable,

@@ -1,9 +1,9 @@
 // Topics as tables, and the journal of their unsent changes: see docs/dev/sync.md.
 export { encoded, isWellFormed, packed, rowKeyOf, sendable, unpacked } from './encoding.js'
-export { EVENT_BYTES_MAX, Fold, createJournal, eventText } from './journal.js'
+export { DELIVERY_MS, EVENT_BYTES_MAX, Fold, createJournal, eventText } from './journal.js'
 export { openReplicas } from './open-replicas.js'
 export { Replica } from './replica.js'
-export { store } from './store.js'
+export { passAllRecords, store } from './store.js'
 export { Table } from './table.js'
 export { byPlace, firstPlaceOf, isEmptied, serverRowOf } from './table-changes.js'
 export { CHANGE_HEADER, COPY } from './tail.js'

@@ -28,9 +28,14 @@ import { CHANGE_HEADER, NOT_UPSTREAM, markOf } from './tail.js'
  * @property {Promise<Stored>} stored where the last one is
  */
 
-/** @type {WeakMap<Replica, Batch>} */
-const batches = new WeakMap()
+/** @type {Map<Replica, Batch>} */
+const batches = new Map()
 const BATCH_MAX = 1000
+
+/** Passes the tables' records of this moment to their producers, because the brokers are about to stop. */
+export function passAllRecords() {
+  for (const { send } of batches.values()) send()
+}
 
 /**
  * Resolves with the place of the record, or of a later one.

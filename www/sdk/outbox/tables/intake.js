@@ -1,5 +1,5 @@
 // Absorbs the tails of the topics into the journal, and releases the keys whose rows the topics have.
-import { serverRowOf } from '../../kafka/index.js'
+import { DELIVERY_MS, serverRowOf } from '../../kafka/index.js'
 import { sleep } from '../../platform/index.js'
 import { nameOf } from '../letters.js'
 import { confirm } from './binding.js'
@@ -62,6 +62,9 @@ function inOrder({ tails }) {
   const all = tails.flatMap(({ table, partitions }) =>
     partitions.flatMap((records) => {
       const timed = records.map((record) => ({ topic: table.binding.topic, record, time: record.timestamp }))
+      // Such a wait is short. A producer's record may have any time.
+      for (let at = 1; at < timed.length; at++)
+        if (timed[at].time < timed[at - 1].time - DELIVERY_MS) timed[at].time = timed[at - 1].time
       for (let at = timed.length - 2; at >= 0; at--) timed[at].time = Math.min(timed[at].time, timed[at + 1].time)
       return timed
     }),

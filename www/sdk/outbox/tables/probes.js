@@ -2,7 +2,7 @@
 import { isRejection } from '../../base/index.js'
 import { absorb } from './intake.js'
 import { Pause } from './pause.js'
-import { OF_SESSION, isUnanswered } from './statuses.js'
+import { OF_SESSION, SERVER_ERROR, mayBeApplied } from './statuses.js'
 
 /** @import { Item } from './tables.js' */
 
@@ -78,7 +78,7 @@ export class Probes {
     // It goes on in order as long as the server seems to be up. Its last probe is the newest change.
     for (let isLast = false; tried.size <= ROUND_MAX; isLast ||= tried.size === ROUND_MAX) {
       await absorb(host, tables, signal)
-      const correction = isUnanswered(status) ? undefined : this.#correctionOf(id, skips)
+      const correction = this.#correctionOf(id, status, skips)
       const probe = correction ?? this.#choose(skips, isLast)
       if (!probe || !maySend()) break
       const other = probe.change.id
@@ -98,15 +98,24 @@ export class Probes {
   }
 
   /**
-   * The last change of the stuck one's row.
+   * The last change of the stuck one's row. If it fails but may be applied, it replaces the earlier ones. In an outage,
+   * that must not take it past the change of another row.
    * @param {string} id
+   * @param {number} status
    * @param {(id: string) => boolean} skips
    * @returns {Item | undefined}
    */
-  #correctionOf(id, skips) {
-    const stuck = this.#parts.tables.find(id)
-    const change = stuck?.table.entryOf(stuck.change)?.changes.at(-1)
-    return stuck && change && !skips(change.id) ? { ...stuck, change } : undefined
+  #correctionOf(id, status, skips) {
+    const { tables } = this.#parts
+    const stuck = tables.find(id)
+    const changes = stuck?.table.entryOf(stuck.change)?.changes ?? []
+    const change = changes.at(-1)
+    if (!stuck || !change || skips(change.id)) return undefined
+
+    let ahead = 0
+    for (const item of tables.waiting()) if (item.change === change || ++ahead === changes.length) break
+    const isSafe = status === SERVER_ERROR ? ahead < changes.length || this.#unaccepted.size > 0 : !mayBeApplied(status)
+    return isSafe ? { ...stuck, change } : undefined
   }
 
   /**

@@ -7,15 +7,13 @@ export const PRECONDITION_FAILED = 412
 /** From here on a status is typical of an outage. */
 export const BAD_GATEWAY = 502
 const GATEWAY_TIMEOUT = 504
-const SERVER_ERROR = 500
+export const SERVER_ERROR = 500
 
 /** After these refusals the server may have another row, which the user should see. */
 export const CONFLICTS = [CONFLICT, GONE, PRECONDITION_FAILED]
 /** These statuses are about the session, never about a change. */
 export const OF_SESSION = [401, 429]
 
-/** True if the server's answer has not arrived. */
-export const isUnanswered = (status = 0) => [0, BAD_GATEWAY, GATEWAY_TIMEOUT].includes(status)
-
 /** True if the server may have applied a change in spite of this failure. */
-export const mayBeApplied = (status = 0) => isUnanswered(status) || status === SERVER_ERROR || status < 400
+export const mayBeApplied = (status = 0) =>
+  status < 400 || [SERVER_ERROR, BAD_GATEWAY, GATEWAY_TIMEOUT].includes(status)
