@@ -89,7 +89,7 @@ export default {
   'outbox.cancel.title': '이 변경을 버릴까요?',
   'outbox.cancel.row': '{name}의 변경이 사라지고, 테이블에 서버의 버전이 다시 나타납니다.',
   'outbox.cancel.record': '레코드({name})를 보내지 않습니다.',
-  'outbox.discard': '버리기',
+  'outbox.discard': '버림',
   'outbox.asking': '아웃박스를 기다리는 중…',
   'outbox.settled': '이미 다시 시도했거나 취소했거나 대체한 변경입니다.',
   'outbox.silent': '아웃박스가 응답하지 않습니다. 탭이 닫혔거나 멈췄을 수 있습니다.',

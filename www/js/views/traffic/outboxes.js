@@ -179,7 +179,7 @@ function longValue({ start, size }) {
  */
 const reason = ({ status, message }) =>
   html`<bdi class="note bad">${clipped(message, MESSAGE_CHARS)}</bdi>
-    ${status && !message.includes(`${status}`) ? html`<span class="tag bad">HTTP ${status}</span>` : ''}`
+    ${status ? html`<span class="tag bad">HTTP ${status}</span>` : ''}`
 
 /** @param {ShownError | undefined} error */
 const answer = (error) => (error?.body ? term(t('outbox.answer'), html`<code>${error.body}</code>`) : '')

@@ -223,8 +223,8 @@ export class Sender {
   async #delivered(accepts, others = []) {
     this.error = null
     this.#parts.showError()
-    await this.#store([...accepts, ...others])
     this.#parts.host.count('delivered', accepts.length)
+    await this.#store([...accepts, ...others])
     return undefined
   }
 
