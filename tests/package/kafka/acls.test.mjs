@@ -148,3 +148,23 @@ test('the tools do not take a topic or group that they may not see for a missing
   assert.match(await errorOf('topics', '--delete', '--topic', 'pay'), /TOPIC_AUTHORIZATION_FAILED.*pay/)
   assert.match(await errorOf('groups', '--describe', '--group', 'g'), /GROUP_AUTHORIZATION_FAILED.*'g'/)
 })
+
+test('a table needs only Read and Write, and causes no refusal', async (t) => {
+  const { cluster, as } = await secured(t, 'ALLOW ann READ TOPIC orders', 'ALLOW ann WRITE TOPIC orders')
+  const refused = []
+  const marked = Promise.withResolvers()
+  cluster.on('event', (event) => {
+    if (event.type === 'accessDenied' && refused.push(event.operation) && event.operation === 'Delete')
+      marked.resolve(0)
+  })
+  const kafka = await as('ann')
+  const table = kafka.table({ topic: 'orders', decode: 'json' })
+  await table.put('a', 1)
+  await table.update('a', (count) => Number(count) + 1)
+  await table.close()
+
+  // Events keep their order, so any earlier refusal has arrived with this one.
+  await assert.rejects(kafka.admin().deleteTopics({ topics: ['orders'] }), { type: 'TOPIC_AUTHORIZATION_FAILED' })
+  await marked.promise
+  assert.deepEqual([table.get('a'), refused], [2, ['Delete']])
+})
