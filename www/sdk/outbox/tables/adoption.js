@@ -89,8 +89,7 @@ async function stateOf({ admin }, topic) {
   const commits = new Map(own)
   // A rebalance of a new group commits the start.
   for (const limit of ofLimit)
-    if (Number(limit.offset) > Number(own.get(limit.partition)?.offset ?? 0) && !own.get(limit.partition)?.metadata)
-      commits.set(limit.partition, limit)
+    if ((own.get(limit.partition)?.offset ?? '0') === '0') commits.set(limit.partition, limit)
   const isMarked = [...own.values()].some(isTableCommit)
   return { commits, hasLimit, isMarked, wasQueue: !isMarked && (own.size > 0 || hasLimit) }
 }
