@@ -47,7 +47,7 @@ export class Writer {
   #lastProducer
   /**
    * The last writes that were passed on together.
-   * @type {{ storing: ReturnType<typeof store>, journaling: Promise<unknown> | undefined, ended: Promise<void> } | undefined}
+   * @type {{ storing: ReturnType<typeof store>, journaling: unknown, ended: Promise<void> } | undefined}
    */
   #last
   /** @type {import('./journal.js').Journal['heldWrites']} */
