@@ -48,6 +48,14 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     return outbox
   }
 
+  /** Leaves what a tab does that closes between its two writes: the journal has the change, and the topic lacks it. */
+  async function putInJournal(kafka, topic, key, row) {
+    const [{ topicId }] = (await kafka.admin().describeTopics({ topics: [topic] })).topics
+    const changes = [[0, key, JSON.stringify(row), Date.now() - 10, null]]
+    const event = { version: 1, id: `${topic}${key}`, type: 'write', tables: [[topic, topicId]], changes }
+    await kafka.producer().send({ topic: '__changes', messages: [{ value: JSON.stringify(event) }] })
+  }
+
   await scene('changes keep the order of their calls across tables, through an outage', async (app) => {
     const { server, start, folders, notes } = app
     const write = (n) => [folders.put(`f${n}`, {}), notes.put(`n${n}`, { folder: `f${n}` })]
@@ -168,6 +176,46 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     server.before = () => undefined
     await outbox.flush()
     assert.equal(server.all['notes/7'].title, 'Last')
+    return outbox
+  })
+
+  await scene("a producer's records follow the changes that only the journal has", async (app) => {
+    const { server, start, kafka, notes } = app
+    await (await withRow(app)).stop()
+    await putInJournal(kafka, 'folders', 'f', {})
+    await putInJournal(kafka, 'notes', '8', { title: 'Old' })
+    const rows = { 8: { title: 'New' }, 9: { folder: 'f' } }
+    const messages = Object.entries(rows).map(([key, row]) => ({ key, value: JSON.stringify(row) }))
+    await kafka.producer().send({ topic: 'notes', messages })
+    const outbox = await start()
+    await outbox.flush()
+    assert.deepEqual([server.applied, notes.get('8').title], [['folders/f', 'notes/8', 'notes/8', 'notes/9'], 'New'])
+    return outbox
+  })
+
+  await scene('a refused change is kept if an earlier one of its row turns up during its request', async (app) => {
+    const { server, kafka, notes } = app
+    const outbox = await withRow(app)
+    server.before = async () => {
+      server.before = () => undefined
+      const earlier = { key: '8', value: '{"title":"Old"}', timestamp: Date.now() - 60_000 }
+      await kafka.producer().send({ topic: 'notes', messages: [earlier] })
+      await notes.sync()
+    }
+    await putInJournal(kafka, 'notes', '8', { bad: true })
+    await until('it has failed', () => notes.status('8') === 'failed')
+    assert.deepEqual([notes.get('8'), server.all['notes/8'].title], [{ bad: true }, 'Old'])
+    await outbox.cancel((await outbox.failed())[0].id)
+    return outbox
+  })
+
+  await scene('the pulled rows of another topic come when that is among the topics', async (app) => {
+    const { server, start, folders } = app
+    server.set('folders/f', {})
+    await (await withRow(app, { topics: ['notes'] })).stop()
+    assert.equal(folders.get('f'), undefined)
+    const outbox = await start()
+    await until('the folder is pulled', () => folders.get('f'))
     return outbox
   })
 

@@ -316,7 +316,9 @@ export class TableChanges {
    * @param {boolean} hasOvertaken true for a correction that has gone ahead of earlier writes, which it may need
    */
   fail(change, error, hasOvertaken) {
-    const next = this.entryOf(change)?.changes[1]
+    const [first = change, next] = this.entryOf(change)?.changes ?? []
+    // An earlier change of its row has turned up during its request. It gets another try behind that.
+    if (first !== change) return
     if (next) {
       this.remove(next)
       return this.#replace(change, next)

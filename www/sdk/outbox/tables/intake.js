@@ -17,6 +17,7 @@ const EVENT_WAIT_MS = 3000
 const POLL_MS = 5
 /** One step takes about this many characters of records. */
 const STEP_LENGTH = 4 << 20
+const NO_OFFSET = -1
 
 /**
  * One table's part of a step.
@@ -91,9 +92,10 @@ async function eventsOf({ tails }, signal) {
  * @param {Tables} tables bound ones
  * @param {ReturnType<typeof inOrder>} records
  */
-function actionsFor({ clusterId }, { replicas }, records) {
+function actionsFor({ clusterId }, tables, records) {
+  const unrecorded = withoutRecord(tables, records)
   const parts = new Map(
-    replicas.map(({ topic, table, rows }) => [
+    tables.replicas.map(({ topic, table, rows }) => [
       topic,
       /** @type {Part} */ ({ table, rows, positions: [...(table?.binding.positions ?? [])], keys: new Map() }),
     ]),
@@ -113,6 +115,8 @@ function actionsFor({ clusterId }, { replicas }, records) {
 
     if (record.id && part.table.knows(record.id)) actions.push(['place', topic, record.id, offset])
     else {
+      for (let next; (next = unrecorded.at(-1)) && next.timestamp < timestamp; unrecorded.pop())
+        actions.push(['place', next.topic, next.id, NO_OFFSET])
       const id = record.id ?? `${clusterId}.${nameOf(topic, partition, { offset, timestamp: `${timestamp}` })}`
       actions.push(['take', topic, { ...takenOf(id, record), base: row?.server ?? null }])
       if (row) row.isHeld = true
@@ -120,6 +124,24 @@ function actionsFor({ clusterId }, { replicas }, records) {
   }
   for (const [topic, part] of parts) for (const action of closingActions(topic, part)) actions.push(action)
   return { actions, count }
+}
+
+/**
+ * The changes that only the journal has, the newest first. A tab may have closed between its two writes, so only their
+ * timestamps tell whether a record is later.
+ * @param {Tables} tables
+ * @param {ReturnType<typeof inOrder>} records
+ */
+function withoutRecord({ all, tails, journal }, records) {
+  const isAllPlaced = all.some(({ placedTo }) => placedTo >= journal.state.lastPlace)
+  if (isAllPlaced || tails.every(({ untaken }) => untaken.size === 0)) return []
+  const recorded = new Set(records.map(({ record }) => record.id))
+  const changes = all.flatMap(({ binding: { topic }, byId }) =>
+    [...byId.values()]
+      .filter(({ id, offset }) => offset === undefined && !recorded.has(id))
+      .map(({ id, timestamp }) => ({ topic, id, timestamp })),
+  )
+  return changes.sort((a, b) => b.timestamp - a.timestamp)
 }
 
 /**
