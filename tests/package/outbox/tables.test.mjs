@@ -51,9 +51,10 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
   /** Leaves what a tab does that closes between its two writes: the journal has the change, and the topic lacks it. */
   async function putInJournal(kafka, topic, key, row) {
     const [{ topicId }] = (await kafka.admin().describeTopics({ topics: [topic] })).topics
-    const changes = [[0, key, JSON.stringify(row), Date.now() - 10, null]]
+    const changes = [[0, key, JSON.stringify(row), Date.now(), null]]
     const event = { version: 1, id: `${topic}${key}`, type: 'write', tables: [[topic, topicId]], changes }
     await kafka.producer().send({ topic: '__changes', messages: [{ value: JSON.stringify(event) }] })
+    await until('later records have a later time', () => Date.now() > changes[0][3])
   }
 
   await scene('changes keep the order of their calls across tables, through an outage', async (app) => {
@@ -190,6 +191,20 @@ test('synced tables', { timeout: 180_000 }, async (t) => {
     const outbox = await start()
     await outbox.flush()
     assert.deepEqual([server.applied, notes.get('8').title], [['folders/f', 'notes/8', 'notes/8', 'notes/9'], 'New'])
+    return outbox
+  })
+
+  await scene('a record with a time in the future stays ahead of the later write of its row', async (app) => {
+    const { server, start, kafka, notes } = app
+    await (await withRow(app)).stop()
+    const early = { key: '8', value: '{"title":"Old"}', timestamp: Date.now() + 60_000 }
+    await kafka.producer().send({ topic: 'notes', messages: [early] })
+    await notes.sync()
+    await notes.put('8', { title: 'New' })
+    await putInJournal(kafka, 'folders', 'f', {})
+    const outbox = await start()
+    await outbox.flush()
+    assert.equal(server.all['notes/8'].title, 'New')
     return outbox
   })
 

@@ -185,6 +185,7 @@ export class Changes {
  */
 function place(table, change, offset) {
   change.offset = offset
+  table.unplaced.delete(change)
   table.placedTo = Math.max(table.placedTo, change.place, change.otherPlace ?? 0)
 }
 

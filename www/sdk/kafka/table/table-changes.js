@@ -105,6 +105,12 @@ export class TableChanges {
    */
   corrections = new Set()
 
+  /**
+   * The changes without an offset.
+   * @type {Set<Change>}
+   */
+  unplaced = new Set()
+
   /** @type {Set<string>} */
   recent = new Set()
 
@@ -247,6 +253,8 @@ export class TableChanges {
     if (this.failed.delete(change) || change.error) this.failuresVersion++
     this.failing.delete(change)
     this.corrections.delete(change)
+    if (isOpen && change.offset === undefined) this.unplaced.add(change)
+    else this.unplaced.delete(change)
     if (change.key !== null) this.touched.add(change.key)
     if (isOpen && !change.error) return this.#listAsWaiting(change)
     this.#waiting.delete(change)

@@ -40,18 +40,38 @@ const NO_OFFSET = -1
 export async function absorb(host, tables, signal, { chain, result } = {}) {
   for (let needsTopics = !result; ; needsTopics = true) {
     if (needsTopics) await confirm(host, tables, signal)
+    const unrecorded = await withoutRecord(host, tables, signal)
     const { turns } = tables
     const records = inOrder(tables)
     await eventsOf(tables, signal)
     if (!tables.areBound || String(turns) !== String(tables.turns)) continue
 
-    const { actions, count } = actionsFor(host, tables, records)
+    const { actions, count } = actionsFor(host, tables, records, unrecorded)
     const isLast = count === records.length
     const all = isLast && result ? actions.concat(result) : actions
     if (all.length > 0 && !(await tables.step(all, turns))) continue
     if (chain && String(chain.turns) === String(turns)) chain.turns = tables.turns
     if (isLast) return
   }
+}
+
+/**
+ * The changes that only the journal has, the newest first, if a record may follow them. A tab may have closed between
+ * its two writes, so only their timestamps tell whether a record is later.
+ * @param {Host} host
+ * @param {Tables} tables
+ * @param {AbortSignal} signal
+ */
+async function withoutRecord(host, tables, signal) {
+  if (tables.tails.every(({ untaken }) => untaken.size === 0)) return []
+  const unplaced = tables.all.flatMap(({ binding: { topic }, unplaced }) =>
+    Array.from(unplaced, ({ id, timestamp }) => ({ topic, id, timestamp })),
+  )
+  if (unplaced.length === 0) return []
+  // The topics' readers may be behind the journal's.
+  await confirm(host, tables, signal)
+  const recorded = new Set(tables.tails.flatMap(({ partitions }) => partitions.flat().map(({ id }) => id)))
+  return unplaced.filter(({ id }) => !recorded.has(id)).sort((a, b) => b.timestamp - a.timestamp)
 }
 
 /**
@@ -91,11 +111,11 @@ async function eventsOf({ tails }, signal) {
  * @param {Host} host
  * @param {Tables} tables bound ones
  * @param {ReturnType<typeof inOrder>} records
+ * @param {Awaited<ReturnType<typeof withoutRecord>>} unrecorded
  */
-function actionsFor({ clusterId }, tables, records) {
-  const unrecorded = withoutRecord(tables, records)
+function actionsFor({ clusterId }, { replicas }, records, unrecorded) {
   const parts = new Map(
-    tables.replicas.map(({ topic, table, rows }) => [
+    replicas.map(({ topic, table, rows }) => [
       topic,
       /** @type {Part} */ ({ table, rows, positions: [...(table?.binding.positions ?? [])], keys: new Map() }),
     ]),
@@ -104,7 +124,7 @@ function actionsFor({ clusterId }, tables, records) {
   const actions = []
   let count = 0
   for (let length = 0; count < records.length && length < STEP_LENGTH; count++) {
-    const { topic, record } = records[count]
+    const { topic, record, time } = records[count]
     const part = /** @type {Part} */ (parts.get(topic))
     const { kind, partition, offset, timestamp, key, value } = record
     while (part.positions.length <= partition) part.positions.push(0)
@@ -115,7 +135,7 @@ function actionsFor({ clusterId }, tables, records) {
 
     if (record.id && part.table.knows(record.id)) actions.push(['place', topic, record.id, offset])
     else {
-      for (let next; (next = unrecorded.at(-1)) && next.timestamp < timestamp; unrecorded.pop())
+      for (let next; (next = unrecorded.at(-1)) && next.timestamp < time; unrecorded.pop())
         actions.push(['place', next.topic, next.id, NO_OFFSET])
       const id = record.id ?? `${clusterId}.${nameOf(topic, partition, { offset, timestamp: `${timestamp}` })}`
       actions.push(['take', topic, { ...takenOf(id, record), base: row?.server ?? null }])
@@ -124,24 +144,6 @@ function actionsFor({ clusterId }, tables, records) {
   }
   for (const [topic, part] of parts) for (const action of closingActions(topic, part)) actions.push(action)
   return { actions, count }
-}
-
-/**
- * The changes that only the journal has, the newest first. A tab may have closed between its two writes, so only their
- * timestamps tell whether a record is later.
- * @param {Tables} tables
- * @param {ReturnType<typeof inOrder>} records
- */
-function withoutRecord({ all, tails, journal }, records) {
-  const isAllPlaced = all.some(({ placedTo }) => placedTo >= journal.state.lastPlace)
-  if (isAllPlaced || tails.every(({ untaken }) => untaken.size === 0)) return []
-  const recorded = new Set(records.map(({ record }) => record.id))
-  const changes = all.flatMap(({ binding: { topic }, byId }) =>
-    [...byId.values()]
-      .filter(({ id, offset }) => offset === undefined && !recorded.has(id))
-      .map(({ id, timestamp }) => ({ topic, id, timestamp })),
-  )
-  return changes.sort((a, b) => b.timestamp - a.timestamp)
 }
 
 /**

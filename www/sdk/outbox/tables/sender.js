@@ -239,12 +239,16 @@ export class Sender {
    * @param {Item} item
    */
   async #probe(item) {
-    const { table, change } = item
-    const changes = table.entryOf(change)?.changes ?? []
-    const earlier = changes.slice(0, changes.indexOf(change)).map(({ id }) => id)
+    const { id } = item.change
     const failure = await this.#request([item])
-    if (failure && earlier.length > 0 && !isRejection(failure.error) && mayBeApplied(failure.status))
-      await this.#store(earlier.map((id) => ['fail', table.binding.topic, id, plainError(failure.error)]))
+    const now = this.#parts.tables.find(id)
+    if (!failure || !now || isRejection(failure.error) || !mayBeApplied(failure.status)) return failure
+
+    const { table, change } = now
+    const changes = table.entryOf(change)?.changes ?? []
+    const earlier = changes.slice(0, changes.indexOf(change))
+    if (earlier.length > 0)
+      await this.#store(earlier.map(({ id }) => ['fail', table.binding.topic, id, plainError(failure.error)]))
     return failure
   }
 
