@@ -89,8 +89,8 @@ export default function configure(eleventy) {
     if (markdown === undefined) continue
     const at = order.findIndex((page) => page.url === url)
     const neighbours = at < 0 ? {} : { previous: order[at - 1], next: order[at + 1] }
-    // The changelog mentions everything, and would crowd out the pages that explain it.
-    const isSearched = source.endsWith('.md') && source !== 'CHANGELOG.md'
+    // Upgrade steps mention everything, and would crowd out the pages that explain it.
+    const isSearched = source.endsWith('.md') && !['CHANGELOG.md', 'docs/reference/early-releases.md'].includes(source)
     const isGenerated = source.startsWith(API)
     const isForUsers = userPages.includes(url) || source.startsWith('examples/')
     const kind = isGenerated ? 'api' : isForUsers ? 'guide' : 'development'
