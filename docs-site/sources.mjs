@@ -62,7 +62,7 @@ export function urlOf(path) {
 }
 
 /** The README begins with how to build the page, which a reader of the site has open already. */
-const BUILD_STEPS = /^ {4}npm start\b.*?\n\n.*?\n\n/ms
+const BUILD_STEPS = /^You need .*?\n\n {4}npm start\b.*?\n\n.*?\n\n/ms
 const FIRST_STEPS = `To try it, click **Playground** above, and take the [tour](docs/start/playground.md). You can also
 [install the package](docs/start/install.md) or [host this site yourself](docs/start/install.md#host-the-page).\n\n`
 

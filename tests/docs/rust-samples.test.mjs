@@ -3,7 +3,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { read } from '../support/project/markdown.mjs'
 
-const SOURCES = ['src/lib.rs', 'src/api/tcp/mod.rs', 'tests/web/guide.rs', 'examples/rust-trunk/tests/sync.rs']
+const SOURCES = [
+  'src/lib.rs',
+  'src/api/tcp/mod.rs',
+  'tests/web/guide.rs',
+  'examples/rust-trunk/tests/orders.rs',
+  'examples/rust-trunk/tests/sync.rs',
+]
 
 const normal = (code) => code.replace(/^ *(\/\/[!/])? */gm, '')
 

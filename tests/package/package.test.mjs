@@ -52,7 +52,7 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   const readme = await readFile(fromRoot('README.md'), 'utf8')
   const samples = [...readme.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code)
   const sample = `${samples.find((code) => code.includes('cluster.listen'))}\nconsole.log(brokers.length)`
-  assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '3\n')
+  assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '1\n')
 })
 
 /**

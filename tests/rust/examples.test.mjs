@@ -57,7 +57,7 @@ test('the web example', async (t) => {
       GECKODRIVER: undefined,
     })
     const flags = ['--headless', '--chrome', '--chromedriver', driver, '--release', '--mode', 'no-install']
-    assert.match((await run(app, await wasmPack(), 'test', ...flags)).stdout, /1 passed/)
+    assert.match((await run(app, await wasmPack(), 'test', ...flags)).stdout, /1 passed.*1 passed/s)
   })
 
   await t.test('runs as a library under wasm-pack, with a CSP that refuses blobs', async (t) => {

@@ -66,7 +66,7 @@ test(
   async (t) => {
     const samples = [...samplesOf('README.md'), ...samplesOf('www/sdk/README.md')]
     samples.push(samplesOf(QUICK_START).join(''), samplesOf(SYNC).join(''))
-    assert.equal(samples.length, 6)
+    assert.equal(samples.length, 5)
     // The last sample configures a plugin. tests/package/bundlers/react.test.mjs checks the React recipe.
     const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
     for (const code of [add + progress + retry + lend, worker])
@@ -108,26 +108,6 @@ test("the consumer of the package's README gets its record", LIMIT, async (t) =>
   const { printed } = await runInPage(t, samplesOf('www/sdk/README.md')[0])
   await prints(printed, 'two apples')
 })
-
-test(
-  "the README's list pulls the server's rows, and sends the user's changes",
-  { ...LIMIT, tags: ['ci'] },
-  async (t) => {
-    const server = `async function fetch(url, { body } = {}) {
-      if (!body) return Response.json({ rows: [{ topic: 'todos', key: '9', value: { title: 'Jam' } }], cursor: 1 })
-      for (const { key, value } of JSON.parse(body)) console.log('sent', key, value)
-      return new Response(null, { status: 204 })
-    }\n`
-    const report =
-      "todos.subscribe(({ rows }) => console.log(rows.get('7').title, todos.status('7'), rows.get('9')?.title))"
-    const { printed } = await runInPage(t, USER + server + samplesOf('README.md')[1] + report)
-    await prints(printed, 'Tea synced Jam')
-    assert.deepEqual(
-      printed.filter((line) => line.startsWith('sent')),
-      ['sent 7 {"title":"Tea"}', 'sent 3 null'],
-    )
-  },
-)
 
 test(
   'the notes are sent in order, and the user wins a conflict with a pulled row',
