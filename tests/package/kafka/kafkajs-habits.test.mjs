@@ -821,6 +821,13 @@ test('an empty list of topics or configs selects all of them', async () => {
   )
 })
 
+test('an empty list of partitions deletes and describes none', async () => {
+  const none = { topic: await topic(3), partitions: [] }
+  await admin.deleteTopicRecords(none)
+  assert.equal((await admin.fetchTopicOffsets(none.topic))[0].low, '0')
+  assert.deepEqual(await admin.describeProducers(none), { partitions: [] })
+})
+
 test('an empty list of partitions pauses and resumes none', async (t) => {
   const name = await topic()
   const consumer = kafka.consumer({ topic: name })

@@ -457,11 +457,8 @@ export class Admin {
    */
   async deleteTopicRecords(given, topicId) {
     const { topic, partitions } = this.#optionsOf('deleteTopicRecords', given, ['topic', 'partitions'])
-    await this.#call('deleteRecords', {
-      topic,
-      topicId,
-      partitions: offsetEntriesOf(partitions).map(({ partition, offset }) => [partitionOf(partition), upTo(offset)]),
-    })
+    const ends = offsetEntriesOf(partitions).map(({ partition, offset }) => [partitionOf(partition), upTo(offset)])
+    if (ends.length > 0) await this.#call('deleteRecords', { topic, topicId, partitions: ends })
   }
 
   /** @type {Api['describeCluster']} */
@@ -718,6 +715,7 @@ export class Admin {
   async describeProducers(given) {
     const { topic, partitions } = check(given, { topic: text, partitions: anything })
     const asked = partitions && partitionsOf([{ topic, partitions }])[0][1]
+    if (asked?.length === 0) return { partitions: [] }
     return { partitions: await this.#call('describeProducers', { topic, partitions: asked }) }
   }
 
