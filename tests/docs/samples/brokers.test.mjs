@@ -63,9 +63,28 @@ test('the sample that reads a topic to its end prints its records, and ends', LI
   assert.deepEqual((await run(t, sampleWith(KAFKA, "to: 'latest'"), { kafka })).sort(), ['milk', 'tea'])
 })
 
-test('the sample for ACLs finds the one of the start and the one that it creates', LIMIT, async (t) => {
-  const sample = `${sampleWith(KAFKA, 'createAcls')}\nconsole.log(resources[0].acls.length)`
-  assert.deepEqual(await run(t, sample), ['2'])
+test("the samples delete what a group has finished, and reset the group's offsets", LIMIT, async (t) => {
+  const kafka = (await open(t, ONE_BROKER)).kafka()
+  const admin = kafka.admin()
+  const group = { groupId: 'shipping', topic: 'orders' }
+  const starts = async () => (await admin.fetchTopicOffsets('orders')).map(({ low }) => low)
+  await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }] })
+  const messages = [0, 0, 0, 1].map((partition) => ({ partition, value: 'tea' }))
+  await kafka.producer().send({ topic: 'orders', messages })
+
+  await run(t, sampleWith(KAFKA, 'deleteTopicRecords'), { kafka })
+  assert.deepEqual(await starts(), ['0', '0'])
+  await admin.setOffsets({ ...group, partitions: [{ partition: 0, offset: '2' }] })
+  await run(t, sampleWith(KAFKA, 'deleteTopicRecords'), { kafka })
+  assert.deepEqual(await starts(), ['2', '0'])
+
+  await admin.resetOffsets(group)
+  await run(t, sampleWith(KAFKA, 'resetOffsets'), { kafka })
+  const [{ partitions }] = await admin.fetchOffsets({ groupId: 'shipping', topics: ['orders'] })
+  assert.deepEqual(
+    partitions.map(({ offset }) => offset),
+    ['2', '0'],
+  )
 })
 
 test("the first samples for Kafka's and RabbitMQ's clients send and receive", LIMIT, async (t) => {

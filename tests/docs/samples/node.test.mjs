@@ -139,6 +139,12 @@ test('a user sees only the topic that an ACL allows', async (t) => {
   assert.equal(await node(sample(ACCESS, 'connectKafka')), "[ 'orders' ]\n")
 })
 
+test('the sample for ACLs finds the one of the start and the one that it creates', async (t) => {
+  const { node } = await project(t)
+  const calls = `${sample(ACCESS, 'createAcls')}console.log(resources[0].acls.length)`
+  assert.equal(await node(sample(ACCESS, 'connectKafka').replace(/^console.log.*/m, calls)), '2\n')
+})
+
 test('a test notices a refusal that its app hides', async (t) => {
   const { node } = await project(t)
   const withApp = (/** @type {string} */ topic) => {
@@ -167,7 +173,7 @@ test('a client logs in over TLS with the self-signed certificate', async (t) => 
 
 test('a second listener gets its own address', async (t) => {
   const { node } = await project(t)
-  assert.match(await node(withCluster(sample('docs/node/listeners.md', 'listeners:'))), /^\[ '127\.0\.0\.1:\d+' \]\n$/)
+  assert.match(await node(withCluster(sample(ACCESS, 'listeners:'))), /^\[ '127\.0\.0\.1:\d+' \]\n$/)
 })
 
 test('another cluster gets a copied record and a sent one', async (t) => {
