@@ -7,7 +7,7 @@
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), tabmq::Error> {
-//! let cluster = tabmq::Cluster::builder("shop").brokers(3).topic("orders", 3).open().await?;
+//! let cluster = tabmq::Cluster::builder("shop").topic("orders", 3).open().await?;
 //! cluster.producer().send(tabmq::Record::to("orders").key("ann").value("two apples")).await?;
 //!
 //! let mut consumer = cluster.consumer("billing").from_beginning().subscribe(["orders"]).await?;

@@ -1,5 +1,5 @@
 //! The samples of docs/browser/rust.md, which tests/docs/rust-samples.test.mjs compares with this
-//! file.
+//! file, and calls that the guide only names.
 
 use futures_util::{StreamExt, TryStreamExt};
 use tabmq::{

@@ -67,7 +67,7 @@ test(
     const samples = [...samplesOf('README.md'), ...samplesOf('www/sdk/README.md')]
     samples.push(samplesOf(QUICK_START).join(''), samplesOf(SYNC).join(''))
     assert.equal(samples.length, 5)
-    // The last sample configures a plugin. tests/package/bundlers/react.test.mjs checks the React recipe.
+    // tests/package/bundlers/react.test.mjs checks the React recipe.
     const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
     for (const code of [add + progress + retry + lend, worker])
       samples.push(code.replaceAll('openJobs(', 'openJobs<{ album?: number; file: File }>('))
@@ -210,7 +210,6 @@ test(
   'a job is uploaded after a retry, and so is the thumbnail that a Web Worker makes',
   { ...LIMIT, tags: ['ci'] },
   async (t) => {
-    // tests/package/bundlers/photos.test.mjs builds with the last sample's settings.
     const [add, progress, retry, lend, worker] = samplesOf('docs/browser/jobs.md')
     const main = `${USER}let status = 500
     const contentOf = (file) =>

@@ -93,7 +93,7 @@ const { folder, missing } = await bundlers()
 const OPTIONS = { timeout: 900_000, skip: missing }
 
 test('every picture arrives intact, despite reloads and closed tabs offline', OPTIONS, async (t) => {
-  const [settings] = /workbox: .*/.exec(samplesOf('docs/browser/jobs.md').at(-1))
+  const [settings] = /workbox: .*/.exec(samplesOf('docs/browser/tabs.md').at(-1))
   assert.ok(read('examples/photos/vite.config.js').includes(settings), 'the manual has the settings of the example')
   const { url, uploaded } = await startApp(t)
   const { context, open } = await openChromium(t, { profile: await temporaryProfile(t) })

@@ -37,6 +37,13 @@ async function openTerminal(t, { view = 'play', options = {} } = {}) {
   return { page, first: terminalOf(page, 1), second: terminalOf(page, 2) }
 }
 
+test("the README's commands send a message and read it", { tags: ['more'] }, async (t) => {
+  const { first } = await openTerminal(t)
+  const commands = read('README.md').match(/(?<=^ {4}).*kafka-.*/gm)
+  await first.enter(commands.join('\n'))
+  await becomes(async () => (await first.lines('stdout')).at(-1), 'hello')
+})
+
 test("the manual's producer and consumer run in two terminals, beside their picture", async (t) => {
   const { page, first, second } = await openTerminal(t, { options: { viewport: { width: 1280, height: 720 } } })
   const [create, consume, produce] = read('docs/start/terminal.md').match(/(?<=^ {4})bin\/.*/gm)
