@@ -37,7 +37,7 @@ async function openTerminal(t, { view = 'play', options = {} } = {}) {
   return { page, first: terminalOf(page, 1), second: terminalOf(page, 2) }
 }
 
-test("the README's commands send a message and read it", { tags: ['more'] }, async (t) => {
+test("the README's commands send a message and read it", async (t) => {
   const { first } = await openTerminal(t)
   const commands = read('README.md').match(/(?<=^ {4}).*kafka-.*/gm)
   await first.enter(commands.join('\n'))
