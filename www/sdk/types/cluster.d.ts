@@ -193,8 +193,8 @@ export interface WaitOptions {
 export interface ResetOptions extends WaitOptions {
   /**
    * Deletes only records and messages, for an app that stays up between tests. Topics, configs, schemas, exchanges,
-   * queues, bindings, policies, users, connections and consumers stay, and offsets continue from the old end. Default
-   * false.
+   * queues, bindings, policies, users, connections and consumers stay, and offsets continue from the old end. An open
+   * AMQP or JMS transaction can still commit what it has sent. Default false.
    */
   keepDefinitions?: boolean
 }
@@ -309,6 +309,9 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Makes it later, by up to ten years, for a cluster in memory. Resolves when the TTLs, delays, schedules, backoffs
    * and retention that were due have happened. Clients keep their connections and their own clock. `reset` undoes it.
+   *
+   * Retention deletes single records, by their timestamps. If a test has moved `Date`, a record counts as new at the
+   * first call after it was sent. The call times out while a partition has no leader.
    */
   advanceTime(ms: number, options?: AdvanceOptions): Promise<void>
   /**
@@ -457,6 +460,7 @@ export interface Cluster extends AsyncDisposable {
    * records, and all groups with their configs and how far they have read, with the metadata of their commits; and what
    * is durable of tabmq/amqp's queues. Not in it: broker configs that no topic inherits, open transactions, and which
    * records a share group has finished after its first unfinished one; the group gets them again.
+   * A table's topic is saved as if it had just been compacted, so the file may have the keys of deleted rows.
    *
    * While clients write, the file is not of one moment, and may have only a part of a transaction. Offsets are saved
    * before records, so a restored group may repeat records, but skips none. Rejects with the errors of exportTopic,

@@ -1,6 +1,9 @@
 // Faults that a test injects into a cluster.
 
-/** What happens to the next requests of clients. It has exactly one of `error`, `delayMs` and `loseResponse`. */
+/**
+ * What happens to the next requests of clients. It has exactly one of `error`, `delayMs` and `loseResponse`. Kafka's
+ * faults also hit the queue server and `snapshot()`, but no requests between brokers.
+ */
 export interface Fault {
   /** The name of a Kafka API, such as 'Produce'. For the queue server's clients: 'connect', 'publish' or 'ack'. */
   api: string
@@ -18,11 +21,15 @@ export interface Fault {
   clientId?: string
   /** Only requests to this broker. */
   broker?: number
-  /** How many requests, over all brokers: 1 (default) to 1,000,000. */
+  /**
+   * How many requests, over all brokers: 1 (default) to 1,000,000. In a browser, requests that reach several brokers at
+   * the same moment can exceed it.
+   */
   count?: number | 'always'
   /**
    * The request is not carried out, and all that it names gets this error, such as 'NOT_ENOUGH_REPLICAS'. For the queue
-   * server: 'REJECTED'.
+   * server: 'REJECTED'. An error such as 'UNKNOWN_MEMBER_ID' also removes the member. 'PRODUCER_FENCED' from the
+   * transaction coordinator also aborts the transaction.
    */
   error?: string
   /**

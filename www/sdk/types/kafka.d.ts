@@ -50,6 +50,7 @@ export interface KafkaOptions {
 /** Creates clients with the API of kafkajs 2.2. See docs/brokers/kafka.md for the differences. */
 export interface Kafka {
   admin(options?: AdminOptions): Admin
+  /** If more than 16 producers with the same options are busy, some share their connections and `bufferMemory`. */
   producer(options?: ProducerOptions): Producer
   consumer<T = any>(options: ConsumerOptions<T> & { decode: 'json' }): Consumer<T>
   consumer<T = Value>(options: ConsumerOptions<T>): Consumer<T>

@@ -67,7 +67,7 @@ export interface MirrorOptions {
  * and if the target's retention would at once delete a record that the source keeps.
  *
  * Each record is copied once. If the copy was interrupted, call `mirror` again: it goes on after the last committed
- * record. Of two copies of the same topic the newer one goes on, and the older one rejects. docs/brokers/external.md
- * has the details.
+ * record. Of two copies of the same topic the newer one goes on, and the older one rejects. The progress is the group
+ * `mirror.CLUSTER.TOPIC.TOPIC_ID` on the target. A target topic that has records but no progress is refused.
  */
 export function mirror(options: MirrorOptions): Promise<{ records: number }>

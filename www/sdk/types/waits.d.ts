@@ -30,7 +30,7 @@ export interface WaitResult {
 
 /** With one of `group`, `queue`, `topic` and `exchange`, only that must finish, even if it has no consumers. */
 export interface DrainedOptions {
-  /** A Kafka group: classic, of KIP-848, or a share group. */
+  /** A Kafka group: classic, of KIP-848, or a share group. An outbox is the group `upstream.TOPIC`. */
   group?: string
   /** A queue or a stream. The jobs named `mail` are in the queue `jobs.mail`. */
   queue?: string
@@ -40,7 +40,10 @@ export interface DrainedOptions {
   exchange?: string
   /** The virtual host of `queue`, `topic` or `exchange`. Default '/'. */
   vhost?: string
-  /** Consumers to leave out, such as the test's own. */
+  /**
+   * Consumers to leave out, such as the test's own. A client's queue still counts if another client consumes it. The
+   * queue 'amq.rabbitmq.reply-to' stands for all of direct reply-to.
+   */
   except?: ConsumerSelector[]
   /**
    * Consumers that acknowledge or commit only after their work, although their library's default differs. A `clientId`
