@@ -18,13 +18,18 @@ await setLanguage('en')
 /**
  * Resolves with what a script prints. A command that needs the page prints its arguments.
  * @param {string} script
+ * @param {AbortSignal} [signal]
+ * @param {import('../../../www/js/terminal/types.js').Output} [reader] gets each piece of the output
  */
-async function outputOf(script, signal = new AbortController().signal) {
+async function outputOf(script, signal = new AbortController().signal, reader = () => {}) {
   remove('/')
   let out = ''
   await runScript(script, {
     ...{ scope: new Scope(), stdin: new Input(''), signal, isTerminal: true, depth: 0 },
-    stdout: (text) => void (out += text),
+    stdout(text) {
+      out += text
+      return reader(text)
+    },
     stderr() {},
     remark() {},
     findStored: async () => undefined,
@@ -200,11 +205,59 @@ test('a refusal ends its list, and so does each limit', async () => {
 
 test('a timer can interrupt any loop', async () => {
   const loops = ['while :; do :; done', 'for ((;;)); do ((1)); done', 'seq 1000000000000 | wc -l', 'x=$(sleep 1000)']
+  loops.push('seq 1000000000000 | while read x; do [ $x ]; done', 'while :; do echo a; done | grep -c b')
   for (const script of [...loops, 'while :; do echo a; done | sleep 1000', 'watch true', 'timeout 99 sleep 99']) {
     const interrupt = new AbortController()
     setTimeout(() => interrupt.abort(), 30)
     await assert.rejects(outputOf(script, interrupt.signal), { name: 'AbortError' }, script)
   }
+})
+
+test('a timer can interrupt a loop if the browser drops its messages', async (t) => {
+  /** @this {MessagePort} */
+  function drop() {
+    this.close()
+  }
+  const posts = t.mock.method(MessagePort.prototype, 'postMessage', drop)
+  const interrupt = new AbortController()
+  const running = outputOf('while :; do echo a; done | cat', interrupt.signal, () => {
+    // A second message shows that the shell has not waited for the first.
+    if (posts.mock.callCount() > 1) setTimeout(() => interrupt.abort())
+  })
+  await assert.rejects(running, { name: 'AbortError' })
+})
+
+test("a pipe's reader gets a loop's lines together, and in order", async () => {
+  const lines = await outputOf('seq 2000')
+  for (const script of [
+    'for i in {1..2000}; do echo "$i"; done',
+    'seq 2000 | while read x; do [ $x ] && printf "%d\\n" $x; done',
+    'for ((i = 0; i < 2000; )); do echo $((++i)); done',
+  ]) {
+    let count = 0
+    assert.equal(await outputOf(`${script} | cat`, undefined, () => void count++), lines, script)
+    assert.ok(count < 1000, `${script}: ${count} pieces`)
+  }
+})
+
+test("a pipe's reader gets a line while its writer waits", async () => {
+  const interrupt = new AbortController()
+  const running = outputOf('{ echo a; sleep 1000; } | cat', interrupt.signal, (text) => interrupt.abort(text))
+  await assert.rejects(running, (reason) => reason === 'a\n')
+})
+
+test('a reader that takes nothing holds a loop back', async () => {
+  const writer = 'L=$(printf %1023s); for i in {1..1000}; do echo "$L"; echo $i > count; done'
+  const reader = '{ until [ -f count ] && [ $(cat count) -ge 63 ]; do :; done; sleep 0.02; cat count; wc -l; }'
+  assert.equal(await outputOf(`{ ${writer}; } | ${reader}`), '63\n1000\n')
+})
+
+test('deep nesting does not overflow the stack', async () => {
+  const ones = '+1'.repeat(40)
+  assert.equal(await outputOf(`echo $((0${ones.repeat(500)}))`), '20000\n')
+  assert.equal(await outputOf(`echo ${'$(('.repeat(200)}0${`${ones}))`.repeat(200)}`), '8000\n')
+  const script = `echo 'echo ${'${A:-'.repeat(200)}$(. f)${'}'.repeat(200)}' > f; . f`
+  await assert.rejects(outputOf(script), { message: /nested at most 50/ })
 })
 
 test('a command waits for the rest of its text', () => {

@@ -83,6 +83,17 @@ export const lineOf = ([first, ...rest]) =>
   [nameOf(first), ...rest.slice(0, LINE_MAX).map(({ value }) => value)].join(' ').slice(0, LINE_MAX)
 
 /**
+ * Undefined unless the name is that of one of the shell's own commands. `bash` may start one of Kafka's scripts.
+ * @param {string} name
+ * @param {Field[]} fields
+ * @returns {(Action & { kind: 'builtin' }) | undefined}
+ */
+export function builtinOf(name, fields) {
+  if (!Object.hasOwn(BUILTINS, name) || name === 'bash') return undefined
+  return { kind: 'builtin', name, args: fields.filter(({ isVoid }, at) => at > 0 && !isVoid).map(({ value }) => value) }
+}
+
+/**
  * Throws a refusal for a command that the terminal lacks.
  * @param {Field[]} written
  * @param {string} [container] in which the script runs that has this command
@@ -90,11 +101,8 @@ export const lineOf = ([first, ...rest]) =>
  */
 export function actionOfCommand(written, container) {
   const command = unwrapped(written)
-  const name = nameOf(command.fields[0])
-  if (Object.hasOwn(BUILTINS, name) && name !== 'bash') {
-    const args = command.fields.slice(1).flatMap(({ value, isVoid }) => (isVoid ? [] : value))
-    return { kind: 'builtin', name, args }
-  }
+  const builtin = builtinOf(nameOf(command.fields[0]), command.fields)
+  if (builtin) return builtin
 
   const unquoted = written.map(({ text }) => (/['"]/.test(text) ? '""' : text.slice(0, LINE_MAX))).join(' ')
   const [placeholder] = PLACEHOLDER.exec(unquoted) ?? []

@@ -3,7 +3,7 @@ import { escaped } from '../../sdk/tools.js'
 import { app } from '../app.js'
 import { explain, t } from '../i18n/index.js'
 import { checkContainer, controlBrokers } from './brokers.js'
-import { actionOfCommand, findScript, lineOf } from './names.js'
+import { actionOfCommand, builtinOf, findScript, lineOf } from './names.js'
 import { runProgram, shellViewOf } from './run-program.js'
 import { Refusal, fail, refuse } from './refusal.js'
 import { BUILTINS } from './shell/builtins.js'
@@ -11,6 +11,7 @@ import { Jump, runStatement } from './shell/evaluate.js'
 import { isFile, isFolder } from './shell/files.js'
 import { DEPTH_MAX } from './shell/limits.js'
 import { Scope } from './shell/scope.js'
+import { perform } from './shell/steps.js'
 import { Input, unlessAborted } from './shell/streams.js'
 import { BROKER_CONFIG } from './substitutes.js'
 import { checkedScript } from './syntax.js'
@@ -18,7 +19,7 @@ import { nameOf, unwrapped } from './wrappers.js'
 
 /**
  * @import { Terminal } from './index.js'
- * @import { Context, Field, Output, Step } from './types.js'
+ * @import { Action, Context, Field, Output, Step } from './types.js'
  */
 
 /** What a shell reports for Ctrl-C. */
@@ -82,6 +83,8 @@ export async function runSteps(steps, terminal) {
  * @param {Context} context
  */
 async function runScript(script, context) {
+  /** @param {import('unbash').Statement} statement */
+  const run = async (statement) => perform(runStatement(statement, context))
   /** @param {Error} error */
   async function report(error) {
     if (!(error instanceof Refusal)) throw error
@@ -90,7 +93,7 @@ async function runScript(script, context) {
     if (context.scope.options.errexit) throw new Jump('exit', error.exitCode)
   }
   try {
-    for (const statement of checkedScript(script).commands) await runStatement(statement, context).catch(report)
+    for (const statement of checkedScript(script).commands) await run(statement).catch(report)
   } catch (error) {
     await report(error)
   }
@@ -141,13 +144,40 @@ function pastedInputOf({ input }, { stdin, remark }, nextTyped) {
 }
 
 /**
+ * @param {Field[]} fields
+ * @param {Context} context
+ * @param {Terminal} terminal
+ */
+function runCommand(fields, context, terminal) {
+  if (context.depth > DEPTH_MAX) refuse(t('commands.tooDeep', { max: DEPTH_MAX }))
+  // As in bash, the shell's own names come first.
+  const builtin = builtinOf(fields[0].value, fields)
+  if (builtin) checkConfigFiles(fields, context)
+  const code = builtin ? runAction(builtin, context, terminal) : findAndRun(fields, context, terminal)
+  /** @param {number | void} code */
+  function ended(code) {
+    context.signal.throwIfAborted()
+    return code || 0
+  }
+  return code instanceof Promise ? code.then(ended) : ended(code)
+}
+
+/**
+ * @param {Field[]} fields
+ * @param {Context} context
+ */
+function checkConfigFiles(fields, { scope }) {
+  if (!fields.some(({ value }) => value.includes('.properties')) || !BROKER_CONFIG.test(lineOf(fields))) return
+  if (!fields.some(({ value }) => isFile(scope.resolve(value)))) refuse(t('commands.noBrokerConfig'))
+}
+
+/**
+ * Runs a command that may be behind a path, or behind a program such as `docker exec`.
  * @param {Field[]} written
  * @param {Context} outer
  * @param {Terminal} terminal
- * @returns {Promise<number>}
  */
-async function runCommand(written, outer, terminal) {
-  if (outer.depth > DEPTH_MAX) refuse(t('commands.tooDeep', { max: DEPTH_MAX }))
+async function findAndRun(written, outer, terminal) {
   const { fields, container = outer.container, cwd, assignments } = unwrapped(written)
   const context = { ...outer, container }
   if (cwd || assignments.length > 0) {
@@ -158,7 +188,7 @@ async function runCommand(written, outer, terminal) {
   }
 
   const isWritten = (/** @type {Field} */ { value }) => isFile(context.scope.resolve(value))
-  if (BROKER_CONFIG.test(lineOf(fields)) && !fields.some(isWritten)) refuse(t('commands.noBrokerConfig'))
+  checkConfigFiles(fields, context)
   const isScript = fields[0].value.includes('/') && isWritten(fields[0])
   const action = actionOfCommand(isScript ? [{ value: 'bash', text: 'bash' }, ...fields] : written, outer.container)
   // A course that stops only the broker's process starts it again in the same container.
@@ -174,13 +204,17 @@ async function runCommand(written, outer, terminal) {
     isWritten(field) || /^(--override=)?(?!(node|broker)\.id=)[\w.]+=/.test(field.value)
   if (nameOf(fields[0]) === 'kafka-server-start' && fields.some(isSetting))
     await context.remark(t('commands.unusedBrokerConfig'))
+  return runAction(action, context, terminal)
+}
+
+/**
+ * @param {Exclude<Action, { kind: 'remark' }>} action
+ * @param {Context} context
+ * @param {Terminal} terminal
+ */
+function runAction(action, context, terminal) {
   if (context.isBackground && action.kind !== 'brokers') refuse(t('commands.background'))
-  if (action.kind !== 'builtin' && !app.source.can('commands')) refuse(t('commands.notHere'), 1)
-  const code = await (action.kind === 'builtin'
-    ? BUILTINS[action.name](action.args, context)
-    : action.kind === 'brokers'
-      ? controlBrokers(action, context)
-      : runProgram(action, context, terminal))
-  context.signal.throwIfAborted()
-  return code || 0
+  if (action.kind === 'builtin') return BUILTINS[action.name](action.args, context)
+  if (!app.source.can('commands')) refuse(t('commands.notHere'), 1)
+  return action.kind === 'brokers' ? controlBrokers(action, context) : runProgram(action, context, terminal)
 }

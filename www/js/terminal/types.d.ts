@@ -29,8 +29,8 @@ export interface Context {
   signal: AbortSignal
   /** Prints a sentence of the terminal itself, which no pipe or redirection gets. */
   remark(sentence: string): void | Promise<void>
-  /** Runs a simple command, and resolves with its exit code. */
-  run(fields: Field[], context: Context): Promise<number>
+  /** Runs a simple command, and returns its exit code. */
+  run(fields: Field[], context: Context): number | Promise<number>
   /** Looks an absolute path up in the brokers' log folders. It rejects if such a folder lacks it. */
   findStored(path: string, context: Context): Promise<Found | undefined>
   /** How many scripts and compound commands are around this one. */

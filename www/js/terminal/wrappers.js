@@ -20,7 +20,6 @@ const WITH_VALUE = {
 export function nameOf(field) {
   // Bash drops the backslashes of a path for Windows.
   const path = field?.text.includes('\\') ? field.text.replace(/['"]/g, '') : (field?.value ?? '')
-  if (/^\w*$/.test(path)) return path
   return (path.split(/[\\/]/).at(-1) ?? '').replace(/\.(sh|bat|cmd|exe|py)$|(?<=^tabmq)@.*/, '')
 }
 

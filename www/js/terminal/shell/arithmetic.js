@@ -1,9 +1,11 @@
 // Evaluates `$((…))` and `((…))` with integers of 64 bits, as bash does.
 import { fail, lacks, shortened } from '../refusal.js'
+import { afresh } from './steps.js'
 
 /**
  * @import { ArithmeticExpression } from 'unbash'
  * @import { Scope } from './scope.js'
+ * @import { Steps } from './steps.js'
  */
 
 /** @param {bigint} divisor */
@@ -34,6 +36,8 @@ const BINARY = {
   '=': (_, b) => b,
 }
 
+/** A longer chain of operators goes on with an empty stack. */
+const STACKED_MAX = 50
 const NAME = /^[a-z_]\w*$/i
 
 /** @param {bigint | boolean} value */
@@ -41,6 +45,7 @@ const wrapped = (value) => BigInt.asIntN(64, BigInt(value))
 
 /** @param {string} text */
 function numberOf(text) {
+  if (/^[1-9]\d{0,14}$/.test(text)) return BigInt(Number(text))
   const [, sign, digits] =
     /^([-+]?)(0x[\da-f]{1,16}|0[0-7]{0,22}|(?:10#\d|[1-9])\d{0,19}|)$/i.exec(text.trim()) ??
     fail(`${shortened(text)}: not an integer`)
@@ -49,58 +54,60 @@ function numberOf(text) {
 }
 
 /**
- * @param {ArithmeticExpression | undefined} root
+ * @param {string} text
  * @param {Scope} scope
- * @param {(text: string) => Promise<string>} expand fills in `$NAME` and `$(…)`
  */
-export function calculate(root, scope, expand) {
-  /** @param {string} text */
-  const valueOf = (text) => numberOf(NAME.test(text) ? (scope.get(text)?.[0] ?? '') : text)
+const valueOf = (text, scope) => numberOf(NAME.test(text) ? (scope.get(text)?.[0] ?? '') : text)
 
-  /**
-   * @param {ArithmeticExpression} target
-   * @param {bigint} value
-   */
-  function assign(target, value) {
-    if (target.type !== 'ArithmeticWord' || !NAME.test(target.value)) fail('only a variable can be assigned to')
-    scope.set(target.value, [String(value)])
-    return value
-  }
+/**
+ * @param {ArithmeticExpression} target
+ * @param {bigint} value
+ * @param {Scope} scope
+ */
+function assign(target, value, scope) {
+  if (target.type !== 'ArithmeticWord' || !NAME.test(target.value)) fail('only a variable can be assigned to')
+  scope.set(target.value, [String(value)])
+  return value
+}
 
-  /**
-   * @param {ArithmeticExpression} node
-   * @returns {Promise<bigint>}
-   */
-  async function evaluate(node) {
-    // A long chain of operators would otherwise overflow the stack.
-    await undefined
-    switch (node.type) {
-      case 'ArithmeticWord':
-        return valueOf(/[$`"]/.test(node.value) ? await expand(node.value) : node.value)
-      case 'ArithmeticCommandExpansion':
-        return valueOf(await expand(node.text))
-      case 'ArithmeticGroup':
-        return evaluate(node.expression)
-      case 'ArithmeticTernary':
-        return evaluate((await evaluate(node.test)) ? node.consequent : node.alternate)
-      case 'ArithmeticUnary': {
-        const value = await evaluate(node.operand)
-        const { operator } = node
-        if (operator.length === 1)
-          return wrapped(operator === '!' ? !value : operator === '~' ? ~value : operator === '-' ? -value : value)
-        const changed = assign(node.operand, wrapped(value + (operator === '++' ? 1n : -1n)))
-        return node.prefix ? changed : value
-      }
-      case 'ArithmeticBinary': {
-        const { operator } = node
-        const left = operator === '=' ? 0n : await evaluate(node.left)
-        if (operator === (left ? '||' : '&&')) return wrapped(left !== 0n)
-        const isAssignment = operator === '=' || !(operator in BINARY)
-        const apply = BINARY[operator] ?? BINARY[operator.slice(0, -1)]
-        const value = wrapped(apply(left, await evaluate(node.right)))
-        return isAssignment ? assign(node.left, value) : value
-      }
+/**
+ * @param {ArithmeticExpression | undefined} node
+ * @param {Scope} scope
+ * @param {(text: string) => Steps<string>} expand fills in `$NAME` and `$(…)`
+ * @param {number} depth how many operators are on the stack
+ * @returns {Steps<bigint>}
+ */
+export function* calculate(node, scope, expand, depth = 0) {
+  if (depth > STACKED_MAX) return yield* afresh(calculate(node, scope, expand))
+  /** @param {ArithmeticExpression} operand */
+  const evaluate = (operand) => calculate(operand, scope, expand, depth + 1)
+  switch (node?.type) {
+    case undefined:
+      return 0n
+    case 'ArithmeticWord':
+      return valueOf(/[$`"]/.test(node.value) ? yield* expand(node.value) : node.value, scope)
+    case 'ArithmeticCommandExpansion':
+      return valueOf(yield* expand(node.text), scope)
+    case 'ArithmeticGroup':
+      return yield* evaluate(node.expression)
+    case 'ArithmeticTernary':
+      return yield* evaluate((yield* evaluate(node.test)) ? node.consequent : node.alternate)
+    case 'ArithmeticUnary': {
+      const value = yield* evaluate(node.operand)
+      const { operator } = node
+      if (operator.length === 1)
+        return wrapped(operator === '!' ? !value : operator === '~' ? ~value : operator === '-' ? -value : value)
+      const changed = assign(node.operand, wrapped(value + (operator === '++' ? 1n : -1n)), scope)
+      return node.prefix ? changed : value
+    }
+    case 'ArithmeticBinary': {
+      const { operator } = node
+      const left = operator === '=' ? 0n : yield* evaluate(node.left)
+      if (operator === (left ? '||' : '&&')) return wrapped(left !== 0n)
+      const isAssignment = operator === '=' || !(operator in BINARY)
+      const apply = BINARY[operator] ?? BINARY[operator.slice(0, -1)]
+      const value = wrapped(apply(left, yield* evaluate(node.right)))
+      return isAssignment ? assign(node.left, value, scope) : value
     }
   }
-  return root ? evaluate(root) : Promise.resolve(0n)
 }

@@ -2,8 +2,12 @@
 import { fail, lacks, shortened } from '../refusal.js'
 import { matches } from './globs.js'
 import { lookUp } from './look-up.js'
+import { waitFor } from './steps.js'
 
-/** @import { Context } from '../types.js' */
+/**
+ * @import { Context } from '../types.js'
+ * @import { Steps } from './steps.js'
+ */
 
 /** @type {Record<string, (a: bigint, b: bigint) => boolean>} */
 const COMPARISONS = {
@@ -36,10 +40,10 @@ function compare(left, operator, right) {
  * @param {string} operand
  * @param {Context} context
  */
-async function check(operator, operand, context) {
+function* check(operator, operand, context) {
   if (operator === '-z' || operator === '-n') return (operand === '') === (operator === '-z')
   if (!/^-[defrswx]$/.test(operator)) lacks('test', operator)
-  const found = operand ? await lookUp(operand, context).catch(() => undefined) : undefined
+  const found = operand ? yield* waitFor(lookUp(operand, context).catch(() => undefined)) : undefined
   if (!found) return false
   const { isFolder, size } = found.entry
   return { '-d': isFolder, '-f': !isFolder, '-s': size > 0 }[operator] ?? true
@@ -48,19 +52,19 @@ async function check(operator, operand, context) {
 /**
  * @param {string[]} args
  * @param {Context} context
- * @returns {Promise<boolean>}
+ * @returns {Steps<boolean>}
  */
-export async function holds(args, context) {
+export function* holds(args, context) {
   if (args.length <= 1) return Boolean(args[0])
   if (args.length === 3 && BINARY.test(args[1])) return compare(args[0], args[1], args[2])
   for (const joiner of ['-o', '-a']) {
     const at = args.indexOf(joiner, 1)
     if (at < 0) continue
-    const left = await holds(args.slice(0, at), context)
-    return left === (joiner === '-o') ? left : holds(args.slice(at + 1), context)
+    const left = yield* holds(args.slice(0, at), context)
+    return left === (joiner === '-o') ? left : yield* holds(args.slice(at + 1), context)
   }
-  if (args[0] === '!') return !(await holds(args.slice(1), context))
-  if (args.length === 2 && !BINARY.test(args[0])) return check(args[0], args[1], context)
+  if (args[0] === '!') return !(yield* holds(args.slice(1), context))
+  if (args.length === 2 && !BINARY.test(args[0])) return yield* check(args[0], args[1], context)
   return args.length === 2 ? fail(`${args[0]}: unary operator expected`) : lacks('test', args.join(' '))
 }
 
@@ -68,31 +72,31 @@ export async function holds(args, context) {
  * @param {import('unbash').TestExpression} node
  * @param {import('./expand.js').Expander} expander
  * @param {Context} context
- * @returns {Promise<boolean>}
+ * @returns {Steps<boolean>}
  */
-export async function holdsExpression(node, expander, context) {
+export function* holdsExpression(node, expander, context) {
   switch (node.type) {
     case 'TestUnary':
-      return check(node.operator, await expander.text(node.operand), context)
+      return yield* check(node.operator, yield* expander.text(node.operand), context)
     case 'TestGroup':
-      return holdsExpression(node.expression, expander, context)
+      return yield* holdsExpression(node.expression, expander, context)
     case 'TestNot':
-      return (await holdsExpression(node.operand, expander, context)) === (node.negations.length % 2 === 0)
+      return (yield* holdsExpression(node.operand, expander, context)) === (node.negations.length % 2 === 0)
     case 'TestLogical': {
       const decisive = node.operator === '||'
       for (const operand of node.operands)
-        if ((await holdsExpression(operand, expander, context)) === decisive) return decisive
+        if ((yield* holdsExpression(operand, expander, context)) === decisive) return decisive
       return !decisive
     }
     case 'TestBinary': {
       const { operator } = node
-      const left = await expander.text(node.left)
+      const left = yield* expander.text(node.left)
       if (/^[=!]?=$/.test(operator)) {
         if (node.right.parts?.some((part) => part.type === 'Glob' && part.kind === 'bracket'))
           lacks('[[', node.right.text)
-        return matches(await expander.pattern(node.right), left) === (operator !== '!=')
+        return matches(yield* expander.pattern(node.right), left) === (operator !== '!=')
       }
-      const right = await expander.text(node.right)
+      const right = yield* expander.text(node.right)
       // Here a number may be the name of a variable.
       const numberOf = (/** @type {string} */ text) =>
         (/^[a-z_]/i.test(text) ? context.scope.get(text)?.[0] : text) || '0'

@@ -5,6 +5,7 @@ import { holds } from './conditions.js'
 import { Jump, inSubshell, runScript } from './evaluate.js'
 import { EXPANSION_MAX, checkLength, checkWords, giveWay } from './limits.js'
 import { countOf, optionsOf, textOf } from './options.js'
+import { perform, waitFor } from './steps.js'
 import { Input, pause, within } from './streams.js'
 
 /** @import { Builtin, Context } from '../types.js' */
@@ -173,15 +174,21 @@ export function set(args, { scope }) {
 }
 
 /** @type {Builtin} */
-export async function read(args, { stdin, stderr, signal, scope }) {
+export const read = (args, context) => perform(readVariables(args, context))
+
+/**
+ * @param {string[]} args
+ * @param {Context} context
+ */
+function* readVariables(args, { stdin, stderr, signal, scope }) {
   const { flags, operands } = optionsOf('read', args, 'rp:')
-  if (flags.p && stdin.isTyped) await stderr(flags.p)
-  const [line = ''] = await stdin.readLines(signal, 1)
+  if (flags.p && stdin.isTyped) yield* waitFor(stderr(flags.p))
+  const line = stdin.takeLine() ?? (yield* waitFor(stdin.readLines(signal, 1)))[0] ?? ''
   let rest = line.replace(/\n$/, '')
   if (!flags.r) rest = rest.replace(/\\(.)/g, '$1')
   if (operands.length === 0) scope.set('REPLY', [rest])
 
-  const separators = scope.get('IFS')?.[0] ?? ' \t\n'
+  const { separators } = scope
   const isSpace = (/** @type {string} */ letter) => /\s/.test(letter) && separators.includes(letter)
   let from = 0
   for (const [at, name] of operands.entries()) {
@@ -196,13 +203,19 @@ export async function read(args, { stdin, stderr, signal, scope }) {
 }
 
 /** @type {Builtin} */
-export async function test(args, context) {
+export const test = (args, context) => perform(testArgs(args, context))
+
+/**
+ * @param {string[]} args
+ * @param {Context} context
+ */
+function* testArgs(args, context) {
   if (args.length > 100) lacks('test', args.join(' '))
   try {
-    return (await holds(args, context)) ? 0 : 1
+    return (yield* holds(args, context)) ? 0 : 1
   } catch (error) {
     if (!(error instanceof Failure)) throw error
-    await context.stderr(`test: ${error.message}\n`)
+    yield* waitFor(context.stderr(`test: ${error.message}\n`))
     return 2
   }
 }

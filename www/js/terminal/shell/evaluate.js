@@ -8,11 +8,13 @@ import { holdsExpression } from './conditions.js'
 import { Expander } from './expand.js'
 import { appendFile, readFile, remove, writeFile } from './files.js'
 import { DEPTH_MAX, EXPANSION_MAX, STAGES_MAX, checkLength, giveWay } from './limits.js'
+import { perform, waitFor } from './steps.js'
 import { Input, Pipe, unlessAborted, within } from './streams.js'
 
 /**
  * @import * as Bash from 'unbash'
  * @import { Context, Output } from '../types.js'
+ * @import { Steps } from './steps.js'
  */
 
 /** What `break`, `continue` and `exit` throw. */
@@ -30,6 +32,17 @@ export class Jump {
 /** Ends a command whose output nobody reads any more. */
 const BROKEN_PIPE = new Jump('exit', 141)
 
+/** The commands whose own failure ends a script under `set -e`. */
+const FAILING_TYPES = ['Command', 'Pipeline', 'Subshell', 'TestCommand', 'ArithmeticCommand']
+
+/**
+ * What stays the same each time a command runs.
+ * @typedef {{ assignments: Bash.Assignment[], written: Bash.CommandArgument[], aliasKey: string }} Plan
+ */
+
+/** @type {WeakMap<Bash.Command, Plan>} */
+const plans = new WeakMap()
+
 /** The commands in all running pipelines. A script that pipes into itself would double them at each step. */
 let stageCount = 0
 
@@ -43,7 +56,13 @@ const expanderOf = (context, temporaries) => new Expander(context, capture, temp
  * @param {string} text its lines may end as on Windows
  * @param {Context} context
  */
-export const runScript = (text, context) => runList(checkedScript(text.replaceAll('\r\n', '\n')), context)
+export const runScript = (text, context) => runCommands(checkedScript(text.replaceAll('\r\n', '\n')), context)
+
+/**
+ * @param {{ commands: readonly Bash.Statement[] }} list
+ * @param {Context} context
+ */
+const runCommands = async (list, context) => perform(runList(list, context))
 
 /**
  * Runs something whose variables and `exit` don't reach the shell around it.
@@ -51,8 +70,11 @@ export const runScript = (text, context) => runList(checkedScript(text.replaceAl
  * @param {(context: Context) => Promise<number>} run
  */
 export async function inSubshell(context, run) {
+  const inner = { ...context, scope: context.scope.copy() }
+  // With an empty stack, because each of the nested scripts may have deeply nested words.
+  await undefined
   try {
-    return await run({ ...context, scope: context.scope.copy() })
+    return await run(inner)
   } catch (error) {
     if (!(error instanceof Jump) || (error === BROKEN_PIPE && context.signal.aborted)) throw error
     return error.kind === 'exit' ? error.number : 0
@@ -62,31 +84,34 @@ export async function inSubshell(context, run) {
 /**
  * @param {{ commands: readonly Bash.Statement[] }} list
  * @param {Context} outer
+ * @returns {Steps<number>}
  */
-async function runList({ commands }, outer) {
+function* runList({ commands }, outer) {
   if (outer.depth > DEPTH_MAX) refuse(t('commands.tooDeep', { max: DEPTH_MAX }))
   const context = { ...outer, depth: outer.depth + 1 }
   let code = 0
-  for (const statement of commands) code = await runStatement(statement, context)
+  for (const statement of commands) code = yield* runStatement(statement, context)
   return code
 }
 
 /**
  * @param {Bash.Statement} statement
- * @param {Context} context
+ * @param {Context} outer
+ * @returns {Steps<number>}
  */
-export async function runStatement({ command, background }, context) {
+export function* runStatement({ command, background }, outer) {
   const { commands, operators } = command.type === 'AndOr' ? command : { commands: [command], operators: [] }
+  const context = background ? { ...outer, isBackground: true } : outer
   const { scope } = context
-  const isBackground = context.isBackground || background
   let code = 0
-  for (const [at, node] of commands.entries()) {
+  for (let at = 0; at < commands.length; at++) {
     if (at > 0 && (operators[at - 1] === '&&') !== (code === 0)) continue
+    const node = commands[at]
     const isNegated = node.type === 'Pipeline' && node.prefixes.some(({ type }) => type === 'Negation')
-    const isCondition = context.isCondition || isNegated || at < commands.length - 1
-    scope.status = code = await run(node, { ...context, isCondition, isBackground })
-    const isCompound = !['Command', 'Pipeline', 'Subshell', 'TestCommand', 'ArithmeticCommand'].includes(node.type)
-    if (code && scope.options.errexit && !isCondition && !isCompound) throw new Jump('exit', code)
+    const inner = isNegated || at < commands.length - 1 ? { ...context, isCondition: true } : context
+    scope.status = code = yield* run(node, inner)
+    if (code && scope.options.errexit && !inner.isCondition && FAILING_TYPES.includes(node.type))
+      throw new Jump('exit', code)
   }
   return code
 }
@@ -94,16 +119,19 @@ export async function runStatement({ command, background }, context) {
 /**
  * @param {Bash.PipelineNode} node
  * @param {Context} context
- * @returns {Promise<number>}
+ * @returns {Steps<number>}
  */
-async function run(node, context) {
-  await giveWay(context.signal)
+function* run(node, context) {
+  const rest = giveWay(context.signal)
+  if (rest) yield rest
   /** @type {string[]} */
   const temporaries = []
   try {
-    return await runNode(node, context, temporaries)
+    return yield* node.type === 'Command'
+      ? runCommand(node, context, temporaries)
+      : runCompound(node, context, temporaries)
   } catch (error) {
-    return await failed(error, context)
+    return yield* failed(error, context)
   } finally {
     for (const path of temporaries) remove(path)
   }
@@ -113,126 +141,144 @@ async function run(node, context) {
  * @param {unknown} error
  * @param {Context} context
  */
-async function failed(error, context) {
+function* failed(error, context) {
   if (!(error instanceof Failure)) throw error
-  await context.stderr(`${error.message}\n`)
+  yield* waitFor(context.stderr(`${error.message}\n`))
   return 1
 }
 
 /**
- * @param {Bash.PipelineNode} node
+ * @param {Exclude<Bash.PipelineNode, Bash.Command>} node
  * @param {Context} context
  * @param {string[]} temporaries
- * @returns {Promise<number>}
+ * @returns {Steps<number>}
  */
-async function runNode(node, context, temporaries) {
-  const { scope } = context
-  /** @param {Bash.CompoundList} clause */
-  const succeeds = async (clause) => (await runList(clause, { ...context, isCondition: true })) === 0
-  /** @param {Bash.ArithmeticExpression | undefined} expression */
-  const calculate = (expression) => expanderOf(context).number(expression)
-
+function* runCompound(node, context, temporaries) {
   switch (node.type) {
-    case 'Command':
-      return runCommand(node, context, temporaries)
     case 'Pipeline':
-      return runPipeline(node, context)
+      return yield* runPipeline(node, context)
     case 'Redirected':
-      return run(node.command, await redirected(node.redirects, context, temporaries))
+      return yield* run(node.command, yield* redirected(node.redirects, context, temporaries))
     case 'BraceGroup':
-      return runList(node.body, context)
+      return yield* runList(node.body, context)
     case 'Subshell':
-      return inSubshell(context, (inner) => runList(node.body, inner))
+      return yield* waitFor(inSubshell(context, (inner) => runCommands(node.body, inner)))
     case 'ArithmeticCommand':
-      return (await calculate(node.expression)) ? 0 : 1
+      return (yield* expanderOf(context).number(node.expression)) ? 0 : 1
     case 'TestCommand':
-      return (await holdsExpression(node.expression, expanderOf(context), context)) ? 0 : 1
+      return (yield* holdsExpression(node.expression, expanderOf(context), context)) ? 0 : 1
     case 'If':
-      for (const { clause, then } of [node, ...node.elif]) if (await succeeds(clause)) return runList(then, context)
-      return node.else ? runList(node.else, context) : 0
+      for (const { clause, then } of [node, ...node.elif])
+        if ((yield* runClause(clause, context)) === 0) return yield* runList(then, context)
+      return node.else ? yield* runList(node.else, context) : 0
     case 'While':
-      return runLoop(node.body, context, async () => (await succeeds(node.clause)) === (node.kind === 'while'))
     case 'ArithmeticFor':
-      return runLoop(node.body, context, async (turn) => {
-        await calculate(turn === 0 ? node.initialize : node.update)
-        return !node.test || (await calculate(node.test)) !== 0n
-      })
-    case 'For': {
-      const values = node.wordlist ? await valuesOf(node.wordlist, context) : scope.args.slice(1)
-      return runLoop(node.body, context, async (turn) => {
-        if (turn < values.length) scope.set(node.name.value, [values[turn]])
-        return turn < values.length
-      })
-    }
+    case 'For':
+      return yield* runLoop(node, context)
     default:
       return refuse(t('commands.syntaxLacks', { text: node.type.toLowerCase() }))
   }
 }
 
 /**
+ * @param {Bash.CompoundList} clause
+ * @param {Context} context
+ */
+const runClause = (clause, context) => runList(clause, { ...context, isCondition: true })
+
+/**
  * @param {readonly Bash.Word[]} words
  * @param {Context} context
  */
-const valuesOf = async (words, context) =>
-  (await expanderOf(context).fields(words)).flatMap(({ value, isVoid }) => (isVoid ? [] : value))
+function* valuesOf(words, context) {
+  return (yield* expanderOf(context).fields(words)).filter(({ isVoid }) => !isVoid).map(({ value }) => value)
+}
 
 /**
- * @param {Bash.CompoundList} body
+ * @param {Bash.While | Bash.For | Bash.ArithmeticFor} loop
  * @param {Context} context
- * @param {(turn: number) => Promise<boolean>} goesOn
+ * @returns {Steps<number>}
  */
-async function runLoop(body, context, goesOn) {
+function* runLoop(loop, context) {
+  const { scope } = context
+  const values = loop.type === 'For' && loop.wordlist ? yield* valuesOf(loop.wordlist, context) : scope.args.slice(1)
   let code = 0
-  for (let turn = 0; await goesOn(turn); turn++) {
+  for (let turn = 0; ; turn++) {
+    if (loop.type === 'For') {
+      if (turn >= values.length) return code
+      scope.set(loop.name.value, [values[turn]])
+    } else if (loop.type === 'ArithmeticFor') {
+      yield* expanderOf(context).number(turn === 0 ? loop.initialize : loop.update)
+      if (loop.test && !(yield* expanderOf(context).number(loop.test))) return code
+    } else if (((yield* runClause(loop.clause, context)) === 0) !== (loop.kind === 'while')) return code
+
     try {
-      code = await runList(body, context)
+      code = yield* runList(loop.body, context)
     } catch (error) {
       if (!(error instanceof Jump) || error.kind === 'exit') throw error
       if (error.number > 1) throw new Jump(error.kind, error.number - 1)
+      if (error.kind === 'break') return 0
       code = 0
-      if (error.kind === 'break') break
     }
   }
-  return code
 }
 
 /**
  * @param {Bash.Command} command
  * @param {Context} context
  * @param {string[]} temporaries
+ * @returns {Steps<number>}
  */
-async function runCommand({ name, args, prefix, redirects }, context, temporaries) {
+function* runCommand(command, context, temporaries) {
   const { scope } = context
-  const assignments = prefix.filter((part) => part.type === 'Assignment')
-  const words = name ? [...aliasOf(name, context), ...args] : []
-  const fields = await expanderOf(context, temporaries).fields(words)
+  const { redirects } = command
+  const { assignments, written, aliasKey } = planOf(command)
+  const alias = scope.variable(aliasKey)
+  const words = alias ? [...wordsOfAlias(aliasKey, alias), ...command.args] : written
+  const fields = yield* expanderOf(context, temporaries).fields(words)
   if (fields.every(({ isVoid, unset }) => isVoid && !unset)) {
-    for (const assignment of assignments) await assign(assignment, context)
-    await redirected(redirects, context, temporaries)
+    for (const assignment of assignments) yield* assign(assignment, context)
+    if (redirects.length > 0) yield* redirected(redirects, context, temporaries)
     // It has the exit code of its last `$(…)`.
     return [...assignments, ...words].some(({ text }) => /\$\((?!\()|`/.test(text)) ? scope.status : 0
   }
 
-  const inner = await redirected(redirects, context, temporaries)
+  const inner = redirects.length > 0 ? yield* redirected(redirects, context, temporaries) : context
   const before = assignments.map((assignment) => scope.get(assignment.name))
   try {
-    for (const assignment of assignments) await assign(assignment, context)
-    return await context.run(fields, inner).catch((error) => failed(error, inner))
+    for (const assignment of assignments) yield* assign(assignment, context)
+    try {
+      return yield* waitFor(context.run(fields, inner))
+    } catch (error) {
+      return yield* failed(error, inner)
+    }
   } finally {
-    for (const [at, assignment] of assignments.entries()) scope.set(assignment.name, before[at])
+    assignments.forEach((assignment, at) => scope.set(assignment.name, before[at]))
   }
 }
 
 /**
- * @param {Bash.Word} name
- * @param {Context} context
+ * @param {Bash.Command} command
+ * @returns {Plan}
  */
-function aliasOf(name, { scope }) {
-  const [text] = scope.get(`alias ${name.text}`) ?? []
-  if (!text) return [name]
+function planOf(command) {
+  let plan = plans.get(command)
+  if (plan) return plan
+  const { name, args, prefix } = command
+  const assignments = prefix.filter((part) => part.type === 'Assignment')
+  plan = { assignments, written: name ? [name, ...args] : [], aliasKey: `alias ${name?.text ?? ''}` }
+  plans.set(command, plan)
+  return plan
+}
+
+/**
+ * @param {string} key
+ * @param {string} text
+ */
+function wordsOfAlias(key, text) {
   const [{ command } = { command: undefined }, other] = parse(text).commands
   if (other || command?.type !== 'Command' || !command.name || command.prefix.length + command.redirects.length > 0)
-    refuse(t('commands.syntaxLacks', { text: shortened(`alias ${name.text}='${text}'`) }))
+    refuse(t('commands.syntaxLacks', { text: shortened(`${key}='${text}'`) }))
   return [command.name, ...command.args]
 }
 
@@ -240,10 +286,11 @@ function aliasOf(name, { scope }) {
  * @param {Bash.Assignment} assignment
  * @param {Context} context
  */
-async function assign({ name, value, append, index, text }, context) {
+function* assign({ name, value, append, index, text }, context) {
   const { scope } = context
   if (index) refuse(t('commands.syntaxLacks', { text: shortened(text) }))
-  const given = value.type === 'Word' ? await expanderOf(context).text(value) : await valuesOf(value.elements, context)
+  const given =
+    value.type === 'Word' ? yield* expanderOf(context).text(value) : yield* valuesOf(value.elements, context)
   const before = (append && scope.get(name)) || []
   scope.set(name, Array.isArray(given) ? before.concat(given) : [(before[0] ?? '') + given, ...before.slice(1)])
 }
@@ -258,7 +305,7 @@ async function capture(script, context) {
   /** @type {Output} */
   const stdout = (more) => checkLength((text += more).length, EXPANSION_MAX, '$(…)')
   const inner = { ...context, stdout, isTerminal: false, isCondition: true }
-  context.scope.status = await inSubshell(inner, (subshell) => runList(script, subshell))
+  context.scope.status = await inSubshell(inner, (subshell) => runCommands(script, subshell))
   let end = text.length
   while (text[end - 1] === '\n') end--
   return text.slice(0, end)
@@ -269,15 +316,15 @@ async function capture(script, context) {
  * @param {Context} outer
  * @param {string[]} temporaries
  */
-async function redirected(redirects, outer, temporaries) {
+function* redirected(redirects, outer, temporaries) {
   const context = { ...outer }
   for (const redirect of redirects) {
     if (redirect.type === 'HereDoc') {
-      context.stdin = new Input(await textOfHereDoc(redirect, outer))
+      context.stdin = new Input(yield* textOfHereDoc(redirect, outer))
       continue
     }
     const { operator, descriptor } = redirect
-    const target = redirect.target ? await expanderOf(outer, temporaries).text(redirect.target) : ''
+    const target = redirect.target ? yield* expanderOf(outer, temporaries).text(redirect.target) : ''
     const number = descriptor?.type === 'FileDescriptor' ? descriptor.value : descriptor?.name
     const spelled = `${number ?? ''}${operator}`
     if (spelled === '<<<') context.stdin = new Input(`${target}\n`)
@@ -312,9 +359,9 @@ export function outputTo(path, appends, context) {
  * @param {Bash.HereDoc} hereDoc
  * @param {Context} context
  */
-async function textOfHereDoc({ body, delimiter, operator }, context) {
+function* textOfHereDoc({ body, delimiter, operator }, context) {
   const value = delimiter?.quoted ? body.text : body.text.replace(/\\(?:\n|([$`\\]))/g, '$1')
-  const text = await expanderOf(context).text({ parts: body.parts, text: body.text, value })
+  const text = yield* expanderOf(context).text({ parts: body.parts, text: body.text, value })
   return operator === '<<-' ? text.replace(/^\t+/gm, '') : text
 }
 
@@ -322,16 +369,15 @@ async function textOfHereDoc({ body, delimiter, operator }, context) {
  * @param {Bash.Pipeline} pipeline
  * @param {Context} context
  */
-async function runPipeline({ commands, operators, prefixes }, context) {
+function* runPipeline({ commands, operators, prefixes }, context) {
   const began = performance.now()
-  const codes = await (commands.length === 1
-    ? Promise.all([run(commands[0], context)])
-    : runStages(commands, operators, context))
+  const codes =
+    commands.length === 1 ? [yield* run(commands[0], context)] : yield* waitFor(runStages(commands, operators, context))
   let code = (context.scope.options.pipefail ? codes.findLast(Boolean) : codes.at(-1)) ?? 0
   for (const { type } of prefixes) {
     const seconds = (performance.now() - began) / 1000
     if (type === 'Negation') code = Number(!code)
-    else await context.stderr(`\nreal\t${Math.floor(seconds / 60)}m${(seconds % 60).toFixed(3)}s\n`)
+    else yield* waitFor(context.stderr(`\nreal\t${Math.floor(seconds / 60)}m${(seconds % 60).toFixed(3)}s\n`))
   }
   return code
 }
@@ -372,7 +418,7 @@ const runStages = (commands, operators, context) =>
         if (operators[at] === '|&') stage.stderr = stage.stdout
       }
       try {
-        return await inSubshell(stage, (inner) => run(commands[at], inner))
+        return await inSubshell(stage, async (inner) => perform(run(commands[at], inner)))
       } catch (error) {
         if (error !== BROKEN_PIPE) all.abort(error)
         return BROKEN_PIPE.number

@@ -6,10 +6,13 @@ import { calculate } from './arithmetic.js'
 import { writeFile } from './files.js'
 import { ANY, ONE, pathsOf } from './globs.js'
 import { DEPTH_MAX, EXPANSION_MAX, PATH_MAX, checkLength, checkWords, giveWay } from './limits.js'
+import { remembered } from './remembered.js'
+import { afresh, waitFor } from './steps.js'
 
 /**
  * @import { ArithmeticExpression, CommandArgument, ParameterExpansionPart, ParsedScript, Word, WordPart } from 'unbash'
  * @import { Context, Field } from '../types.js'
+ * @import { Steps } from './steps.js'
  */
 
 /**
@@ -24,6 +27,8 @@ import { DEPTH_MAX, EXPANSION_MAX, PATH_MAX, checkLength, checkWords, giveWay } 
 /** Any server means this cluster, so the value of such a flag may be unknown. */
 const SERVER_FLAG = /--(bootstrap-server|bootstrap-controller|broker-list|zookeeper)(=|\s+)["']?$/
 const SERVER = 'localhost'
+/** How far it looks back for such a flag, in characters. */
+const FLAG_LENGTH = 40
 /** Courses for Windows print such paths without quotes, and bash would drop their backslashes. */
 const WINDOWS_PATH =
   /^(--[\w-]+=)?([A-Z]:|\.\.?|[\w-]*(?=.*\.(log|index|timeindex|properties|config|json|txt|csv)$))(\\(\.\.|[\w*][\w*.,:-]*))+\\?$/i
@@ -47,20 +52,24 @@ const partsOf = ({ parts, text, value }) => parts ?? [{ type: 'Literal', text, v
 
 /** @param {Pick<Word, 'parts' | 'text' | 'value'>} word */
 const partsOfWord = (word) =>
-  partsOf(word.text.length < PATH_MAX && WINDOWS_PATH.test(word.text) ? { text: word.text, value: word.text } : word)
+  partsOf(
+    word.text.includes('\\') && word.text.length < PATH_MAX && WINDOWS_PATH.test(word.text)
+      ? { text: word.text, value: word.text }
+      : word,
+  )
 
-/** @param {string} text of one word */
-function partsOfText(text) {
+/** Parses the text of one word. */
+const partsOfText = remembered((text) => {
   const node = parse(`: ${text}`).commands[0].command
   const [word, other] = node.type === 'Command' ? node.args : unsupported(text)
   return !word ? [] : word.type === 'Word' && !other ? partsOf(word) : unsupported(text)
-}
+})
 
 export class Expander {
   #context
   #capture
   #temporaries
-  /** The end of what it has expanded, to see a server's flag. */
+  /** What it has expanded, or the end of that, to see a server's flag. */
   #before = ''
   #length = 0
 
@@ -77,21 +86,23 @@ export class Expander {
 
   /**
    * @param {readonly CommandArgument[]} words
-   * @returns {Promise<Field[]>}
+   * @returns {Steps<Field[]>}
    */
-  async fields(words) {
+  *fields(words) {
     /** @type {Field[]} */
     const fields = []
-    for (const word of words) {
+    for (let at = 0; at < words.length; at++) {
+      const word = words[at]
+      const { text } = word
       if (word.type === 'Assignment') {
-        const value = word.value.type === 'Word' ? await this.text(word.value) : unsupported(word.text)
-        fields.push({ text: word.text, value: `${word.name}=${value}` })
+        const value = word.value.type === 'Word' ? yield* this.text(word.value) : unsupported(text)
+        fields.push({ text, value: `${word.name}=${value}` })
         continue
       }
-      for (const parts of withoutBraces(partsOfWord(word))) {
-        if (fields.length % 1000 === 999) await giveWay(this.#context.signal)
-        await this.#addFields(await this.#pieces(parts, false), word.text, fields)
-        this.#before += ' '
+      const parts = partsOfWord(word)
+      for (const choice of parts.some(isBraces) ? withoutBraces(parts) : [parts]) {
+        if (fields.length % 1000 === 999) yield* waitFor(giveWay(this.#context.signal))
+        if (!this.#addPlain(choice, text, fields)) yield* this.#addFields(choice, text, fields)
       }
     }
     return fields
@@ -100,116 +111,139 @@ export class Expander {
   /**
    * A word that is neither split nor matched against files.
    * @param {Pick<Word, 'parts' | 'text' | 'value'>} word
+   * @returns {Steps<string>}
    */
-  async text(word) {
-    return (await this.#pieces(partsOfWord(word), true))
-      .map(({ text, begins }) => (begins ? ` ${text}` : text))
-      .join('')
+  *text(word) {
+    const pieces = yield* this.#pieces(partsOfWord(word), true)
+    return pieces.reduce((all, { text, begins }) => all + (begins ? ` ${text}` : text), '')
   }
 
   /** @param {Word} word */
-  async pattern(word) {
-    return patternOf(await this.#pieces(partsOf(word), true))
+  *pattern(word) {
+    return patternOf(yield* this.#pieces(partsOf(word), true))
   }
 
   /** @param {ArithmeticExpression | undefined} expression */
   number(expression) {
-    const expand = (/** @type {string} */ text) => this.text({ parts: partsOfText(text), text, value: text })
+    /** @param {string} text */
+    const expand = (text) => {
+      const steps = this.text({ parts: partsOfText(text), text, value: text })
+      // It may have more arithmetic.
+      return /[([]/.test(text) ? afresh(steps) : steps
+    }
     return calculate(expression, this.#context.scope, expand)
   }
 
   /** @param {Word} index of an array */
-  async index(index) {
+  *index(index) {
     const [part] = partsOfText(`$((${index.text}))`)
-    return Number(await this.number(part.type === 'ArithmeticExpansion' ? part.expression : unsupported(index.text)))
+    return Number(yield* this.number(part.type === 'ArithmeticExpansion' ? part.expression : unsupported(index.text)))
   }
 
   /**
-   * @param {Piece[]} pieces
+   * Most words have only texts and variables, and make one argument. Returns false for any other.
+   * @param {readonly WordPart[]} parts
    * @param {string} text
    * @param {Field[]} fields
    */
-  async #addFields(pieces, text, fields) {
-    const separators = this.#context.scope.get('IFS')?.[0] ?? ' \t\n'
-    /** @type {Piece[][]} */
-    const groups = [[]]
-    for (const piece of pieces) {
-      if (piece.begins) groups.push([])
-      for (const [at, part] of (piece.splits ? splitAt(piece.text, separators) : [piece.text]).entries()) {
-        if (at > 0) groups.push([])
-        if (part || !piece.splits) groups[groups.length - 1].push(piece.splits ? { ...piece, text: part } : piece)
-      }
-    }
+  #addPlain(parts, text, fields) {
+    const value = plainValueOf(parts, false, this.#context.scope)
+    if (!value) return false
+    this.#count(value)
+    this.#before += ' '
+    checkWords(fields.push({ value, text, unset: undefined }))
+    return true
+  }
 
+  /**
+   * @param {readonly WordPart[]} parts
+   * @param {string} text
+   * @param {Field[]} fields
+   */
+  *#addFields(parts, text, fields) {
+    const pieces = yield* this.#pieces(parts, false)
     const unset = pieces.find((piece) => piece.unset)?.unset
-    const filled = groups.filter((group) => group.length > 0)
-    checkWords(fields.length + filled.length)
-    if (filled.length === 0) fields.push({ value: '', text, unset, isVoid: true })
-    for (const group of filled) {
-      const paths = group.some(({ wildcard }) => wildcard) ? await pathsOf(patternOf(group), this.#context) : []
-      for (const value of paths.length > 0 ? paths : [group.map((piece) => piece.text).join('')])
-        fields.push({ value, text, unset })
+    const groups = groupsOf(pieces, this.#context.scope)
+    this.#before += ' '
+    checkWords(fields.length + groups.length)
+    if (groups.length === 0) fields.push({ value: '', text, unset, isVoid: true })
+    const add = (/** @type {string} */ value) => fields.push({ value, text, unset })
+    for (const group of groups) {
+      const isPattern = group.some(({ wildcard }) => wildcard)
+      const paths = isPattern ? yield* waitFor(pathsOf(patternOf(group), this.#context)) : []
+      if (paths.length > 0) paths.forEach(add)
+      else add(group.reduce((all, piece) => all + piece.text, ''))
     }
   }
 
   /**
    * @param {readonly WordPart[]} parts
    * @param {boolean} isQuoted
-   * @returns {Promise<Piece[]>}
+   * @param {Piece[]} all gets the pieces
+   * @returns {Steps<Piece[]>}
    */
-  async #pieces(parts, isQuoted) {
-    /** @type {Piece[]} */
-    const all = []
-    for (const part of parts) {
-      if (part.type === 'DoubleQuoted' || part.type === 'LocaleString') {
-        const inner = part.parts.length > 0 ? await this.#pieces(part.parts, true) : [{ text: '' }]
-        for (const piece of inner) all.push(piece)
+  *#pieces(parts, isQuoted, all = []) {
+    for (let at = 0; at < parts.length; at++) {
+      const part = parts[at]
+      const before = this.#before
+      const plain = plainValueOfPart(part, isQuoted, this.#context.scope)
+      if (plain === undefined && (part.type === 'DoubleQuoted' || part.type === 'LocaleString')) {
+        yield* this.#pieces(part.parts, true, all)
         continue
       }
-      const isServer = SERVER_FLAG.test(this.#before)
       /** @type {Piece[]} */
-      const pieces = await this.#piecesOfPart(part, isQuoted).catch((error) => {
-        if (isServer && error instanceof Refusal) return [{ text: SERVER }]
-        throw error
-      })
-      for (const piece of isServer && pieces[0]?.unset ? [{ text: SERVER }] : pieces) {
-        checkLength((this.#length += piece.text.length), EXPANSION_MAX, '$…')
-        this.#before = (this.#before + piece.text).slice(-40)
-        all.push(piece)
+      let pieces
+      try {
+        pieces = plain === undefined ? yield* this.#substituted(part, !isQuoted) : [{ text: plain }]
+        if (pieces[0]?.unset && this.#isServerFlag(before)) pieces = [{ text: SERVER }]
+      } catch (error) {
+        if (!(error instanceof Refusal && this.#isServerFlag(before))) throw error
+        pieces = [{ text: SERVER }]
       }
+      pieces.forEach((piece) => {
+        this.#count(piece.text)
+        all.push(piece)
+      })
     }
     return all
   }
 
+  /** @param {string} text that it has expanded */
+  #count(text) {
+    checkLength((this.#length += text.length), EXPANSION_MAX, '$…')
+    this.#before += text
+  }
+
+  /** @param {string} before */
+  #isServerFlag(before) {
+    // Reading the end of a joined text copies all of it.
+    this.#before = this.#before.slice(-FLAG_LENGTH)
+    return SERVER_FLAG.test(before.slice(-FLAG_LENGTH))
+  }
+
   /**
    * @param {WordPart} part
-   * @param {boolean} isQuoted
-   * @returns {Promise<Piece[]>}
+   * @param {boolean} splits
+   * @returns {Steps<Piece[]>}
    */
-  async #piecesOfPart(part, isQuoted) {
-    const splits = !isQuoted
+  *#substituted(part, splits) {
     switch (part.type) {
-      case 'Literal':
-        return [{ text: splits && /^~(\/|$)/.test(part.text) ? part.value.slice(1) || '/' : part.value }]
-      case 'SingleQuoted':
-      case 'AnsiCQuoted':
-        return [{ text: part.value }]
       case 'Glob':
-        if (part.kind === 'bracket') return [{ text: `[${await this.text(part)}]` }]
+        if (part.kind === 'bracket') return [{ text: `[${yield* this.text(part)}]` }]
         return [{ text: part.text, wildcard: part.kind === 'star' ? ANY : ONE }]
       case 'BraceExpansion':
-        return [{ text: part.parts ? `{${await this.text({ ...part, value: '' })}}` : part.text }]
+        return [{ text: part.parts ? `{${yield* this.text({ ...part, value: '' })}}` : part.text }]
       case 'SimpleExpansion':
-        return this.#parameter({ text: part.text, parameter: part.text.slice(1) }, splits)
+        return yield* this.#parameter({ text: part.text, parameter: part.text.slice(1) }, splits)
       case 'ParameterExpansion':
-        return this.#parameter(part, splits)
+        return yield* this.#parameter(part, splits)
       case 'ArithmeticExpansion':
-        return [{ text: String(await this.number(part.expression)) }]
+        return [{ text: String(yield* this.number(part.expression)) }]
       case 'CommandExpansion':
-        return [{ text: await this.#capture(part.script ?? unsupported(part.text), this.#context), splits }]
+        return [{ text: yield* waitFor(this.#capture(part.script ?? unsupported(part.text), this.#context)), splits }]
       case 'ProcessSubstitution': {
         if (part.operator !== '<' || !part.script || !this.#temporaries) return unsupported(part.text)
-        const text = await this.#capture(part.script, this.#context)
+        const text = yield* waitFor(this.#capture(part.script, this.#context))
         const path = `/dev/fd/${++temporaryCount}`
         writeFile(path, text && `${text}\n`)
         this.#temporaries.push(path)
@@ -223,9 +257,9 @@ export class Expander {
   /**
    * @param {Pick<ParameterExpansionPart, 'text' | 'parameter'> & Partial<ParameterExpansionPart>} part
    * @param {boolean} splits
-   * @returns {Promise<Piece[]>}
+   * @returns {Steps<Piece[]>}
    */
-  async #parameter({ text, parameter, prefix, index, operation }, splits) {
+  *#parameter({ text, parameter, prefix, index, operation }, splits) {
     const { scope } = this.#context
     if (prefix === '!' || parameter === '!') unsupported(text)
     const all = scope.get(parameter)
@@ -237,7 +271,7 @@ export class Expander {
       return (all ?? []).map((one, at) => ({ text: one, splits, begins: at > 0 }))
     }
 
-    const value = all?.at(index ? await this.index(index) : 0)
+    const value = all?.at(index ? yield* this.index(index) : 0)
     if (prefix) return [{ text: String([...(value ?? '')].length) }]
     if (!operation) return [{ text: value ?? '', splits, unset: value === undefined ? text : undefined }]
     if (operation.type !== 'Default') return unsupported(text)
@@ -246,7 +280,7 @@ export class Expander {
     const isMissing = operator.startsWith(':') ? !value : value === undefined
     if (isMissing === operator.endsWith('+')) return [{ text: isMissing ? '' : (value ?? ''), splits }]
     if (operator.endsWith('?')) refuse(t('commands.unset', { text: `$${parameter}`, name: parameter }))
-    const other = await this.text(operand)
+    const other = yield* this.text(operand)
     if (operator.endsWith('=')) scope.set(parameter, [other])
     return [{ text: other, splits: splits && !/['"]/.test(operand.text) }]
   }
@@ -258,11 +292,78 @@ const patternOf = (pieces) =>
     ({ text, wildcard }) => /** @type {import('./globs.js').Pattern} */ (wildcard ? [wildcard] : [...text]),
   )
 
+const anyOf = remembered((letters) => new RegExp(`[${letters.replace(/[\\\]^-]/g, '\\$&')}]`))
+
 /**
- * @param {string} text
- * @param {string} separators
+ * The value of texts and variables. Undefined if one is unset, empty or to be split, and for any other part.
+ * @param {readonly WordPart[]} parts
+ * @param {boolean} isQuoted
+ * @param {Context['scope']} scope
+ * @returns {string | undefined}
  */
-const splitAt = (text, separators) => text.split(new RegExp(`[${separators.replace(/[\\\]^-]/g, '\\$&')}]`))
+function plainValueOf(parts, isQuoted, scope) {
+  let all = ''
+  for (const part of parts) {
+    const value = plainValueOfPart(part, isQuoted, scope)
+    if (value === undefined) return undefined
+    checkLength((all += value).length, EXPANSION_MAX, '$…')
+  }
+  return all
+}
+
+/**
+ * @param {WordPart} part
+ * @param {boolean} isQuoted
+ * @param {Context['scope']} scope
+ */
+function plainValueOfPart(part, isQuoted, scope) {
+  switch (part.type) {
+    case 'Literal':
+      return !isQuoted && /^~(\/|$)/.test(part.text) ? part.value.slice(1) || '/' : part.value
+    case 'SingleQuoted':
+    case 'AnsiCQuoted':
+      return part.value
+    case 'DoubleQuoted':
+    case 'LocaleString':
+      return plainValueOf(part.parts, true, scope)
+    case 'SimpleExpansion': {
+      const value = scope.variable(part.text.slice(1))
+      return value && (isQuoted || !anyOf(scope.separators).test(value)) ? value : undefined
+    }
+    default:
+      return undefined
+  }
+}
+
+/**
+ * The pieces of each argument that a word makes.
+ * @param {Piece[]} pieces
+ * @param {Context['scope']} scope
+ */
+function groupsOf(pieces, scope) {
+  /** @type {Piece[][]} */
+  const groups = []
+  let begins = true
+  /** @param {Piece} piece */
+  function add(piece) {
+    if (begins) groups.push([piece])
+    else groups[groups.length - 1].push(piece)
+    begins = false
+  }
+  for (const piece of pieces) {
+    if (piece.begins) begins = true
+    if (!piece.splits) add(piece)
+    else
+      piece.text.split(anyOf(scope.separators)).forEach((text, at) => {
+        if (at > 0) begins = true
+        if (text) add({ text })
+      })
+  }
+  return groups
+}
+
+/** @param {WordPart} part */
+const isBraces = ({ type }) => type === 'BraceExpansion'
 
 /**
  * The words for which a word with `{a,b}` or `{1..3}` stands.
@@ -270,7 +371,7 @@ const splitAt = (text, separators) => text.split(new RegExp(`[${separators.repla
  * @returns {Generator<readonly WordPart[]>}
  */
 function* withoutBraces(parts, depth = 0) {
-  const at = parts.findIndex(({ type }) => type === 'BraceExpansion')
+  const at = parts.findIndex(isBraces)
   if (at < 0) return yield parts
   if (depth > DEPTH_MAX) refuse(t('commands.tooDeep', { max: DEPTH_MAX }))
   for (const choice of choicesOf(parts[at].text))

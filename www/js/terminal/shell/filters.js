@@ -17,7 +17,7 @@ const utf8 = new TextEncoder()
 const CLASSES = { lower: 'a-z', upper: 'A-Z', digit: '0-9', alpha: 'A-Za-z', alnum: '0-9A-Za-z', space: ' \t\n\r' }
 
 /** @param {string[]} lines */
-export const joined = (lines) => lines.map((line) => `${line}\n`).join('')
+export const joined = (lines) => (lines.length > 0 ? `${lines.join('\n')}\n` : '')
 
 /**
  * Yields the lines of the files, or else of stdin, as many as are there.
@@ -92,12 +92,19 @@ export const tail = endOfFiles('tail', async (input, count, { signal, stdout }) 
   await stdout(kept.slice(first).join(''))
 })
 
+/** @param {string} text */
+function countOfBreaks(text) {
+  let count = 0
+  for (let at = 0; at < text.length; at++) if (text[at] === '\n') count++
+  return count
+}
+
 /** @type {Builtin} */
 export async function wc(args, context) {
   const { flags, operands } = optionsOf('wc', args, 'lwmc', { lines: 'l', words: 'w', chars: 'm', bytes: 'c' })
   /** @type {Record<string, (text: string) => number>} */
   const counters = {
-    l: (text) => text.split('\n').length - 1,
+    l: countOfBreaks,
     w: (text) => text.match(/\S+/g)?.length ?? 0,
     m: (text) => [...text].length,
     c: (text) => utf8.encode(text).length,
@@ -108,7 +115,7 @@ export async function wc(args, context) {
   const rows = []
   for (const { path, input } of await inputsOf(operands, context)) {
     let counts = letters.map(() => 0)
-    for (let text; (text = (await input.readLines(context.signal)).join(''));)
+    for (let text; (text = await input.readText(context.signal));)
       counts = letters.map((letter, at) => counts[at] + counters[letter](text))
     rows.push({ counts, path })
   }
@@ -128,13 +135,18 @@ export async function sort(args, context) {
   const keys = (given.length > 0 ? given : ['1']).map((key) => {
     const [, from, first, to, second] = /^([1-9]\d*)([nrV]*)(?:,(\d+)([nrV]*))?$/.exec(key) ?? lacks('sort', `-k${key}`)
     const modes = first + (second ?? '') || [flags.n, flags.r, flags.V].join('')
-    return { from: Number(from) - 1, to: to ? Number(to) : undefined, modes }
+    return { from: Number(from) - 1, to: to ? Number(to) : undefined, modes, isReversed: modes.includes('r') }
   })
   /** @param {string} line */
   const keysOf = (line) =>
     keys.map(({ from, to, modes }) => {
-      const fields = from === 0 && !to ? [line] : flags.t ? line.split(flags.t) : line.split(/(?<=\S)(?=\s)/)
-      const text = fields.slice(from, to).join(flags.t ?? '')
+      const text =
+        from === 0 && to === undefined
+          ? line
+          : line
+              .split(flags.t || /(?<=\S)(?=\s)/)
+              .slice(from, to)
+              .join(flags.t ?? '')
       if (modes.includes('n')) return Number(/^\s*-?\d+(\.\d+)?/.exec(text)?.[0] ?? 0)
       return modes.includes('V') ? text.replace(/\d+/g, (digits) => digits.padStart(20, '0')) : text
     })
@@ -153,7 +165,7 @@ export async function sort(args, context) {
   const order = (a, b, isReversed) => (a < b ? -1 : a > b ? 1 : 0) * (isReversed ? -1 : 1)
   /** @type {(a: (typeof rows)[0], b: (typeof rows)[0]) => number} */
   const byKeys = (a, b) =>
-    keys.reduce((found, { modes }, at) => found || order(a.values[at], b.values[at], modes.includes('r')), 0)
+    keys.reduce((found, { isReversed }, at) => found || order(a.values[at], b.values[at], isReversed), 0)
   rows.sort((a, b) => byKeys(a, b) || (flags.u || flags.s ? 0 : order(a.line, b.line, flags.r)))
   const kept = rows.filter((row, at) => !flags.u || at === 0 || byKeys(rows[at - 1], row))
   await context.stdout(joined(kept.map(({ line }) => line)))

@@ -42,19 +42,32 @@ export function checkWords(count) {
 let began
 
 /**
- * Lets the page draw and take Ctrl-C if scripts have kept it busy. Throws once the signal is aborted.
+ * Returns a promise if scripts have kept the page busy, so that it can draw and take Ctrl-C. Throws once the signal is
+ * aborted.
+ * @param {AbortSignal} signal
+ * @returns {Promise<void> | undefined}
+ */
+export function giveWay(signal) {
+  signal.throwIfAborted()
+  if (began !== undefined) return performance.now() - began > WORK_MS ? rest(began, signal) : undefined
+  began = performance.now()
+  // A timer would be late in a hidden tab, and a script that mostly waits would then count as busy.
+  const { port1, port2 } = new MessageChannel()
+  port1.onmessage = () => {
+    began = undefined
+    port1.close()
+  }
+  port2.postMessage(null)
+  return undefined
+}
+
+/**
+ * @param {number} since
  * @param {AbortSignal} signal
  */
-export async function giveWay(signal) {
-  if (began === undefined) {
-    began = performance.now()
-    // A timer would be late in a hidden tab, and a script that mostly waits would then count as busy.
-    const { port1, port2 } = new MessageChannel()
-    port1.onmessage = () => {
-      began = undefined
-      port1.close()
-    }
-    port2.postMessage(null)
-  } else if (performance.now() - began > WORK_MS) await new Promise((resolve) => setTimeout(resolve, REST_MS))
+async function rest(since, signal) {
+  await new Promise((resolve) => setTimeout(resolve, REST_MS))
+  // A browser can drop the message.
+  if (began === since) began = undefined
   signal.throwIfAborted()
 }

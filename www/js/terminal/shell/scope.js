@@ -16,8 +16,11 @@ const PRESET = {
   CONFLUENT_HOME: '/opt/confluent',
 }
 
-/** @param {string[]} [values] */
-const lengthOf = (values = []) => values.reduce((sum, value) => sum + value.length + 1, 0)
+/**
+ * @param {string} name
+ * @param {string[] | undefined} values
+ */
+const lengthOf = (name, values) => values?.reduce((sum, value) => sum + value.length + 1, name.length + 1) ?? 0
 
 export class Scope {
   /**
@@ -41,6 +44,19 @@ export class Scope {
    * @type {string | undefined}
    */
   container
+
+  /** The characters at which words are split. */
+  get separators() {
+    return this.variable('IFS') ?? ' \t\n'
+  }
+
+  /**
+   * The first value of a variable that has been set. `get` also knows the shell's own.
+   * @param {string} name
+   */
+  variable(name) {
+    return this.#variables.get(name)?.[0]
+  }
 
   /** For a subshell, whose changes are its own. */
   copy() {
@@ -81,7 +97,7 @@ export class Scope {
   set(name, values) {
     if (name === 'SECONDS') return void (this.#began = Date.now() - 1000 * (Number(values?.[0]) || 0))
     const before = this.#variables.get(name)
-    const length = this.#length - lengthOf(before && [name, ...before]) + lengthOf(values && [name, ...values])
+    const length = this.#length - lengthOf(name, before) + lengthOf(name, values)
     if (length > TEXT_MAX || (values && !before && this.#variables.size >= NAMES_MAX))
       refuse(t('commands.variablesFull', { max: NAMES_MAX, length: TEXT_MAX }))
     this.#length = length

@@ -94,26 +94,44 @@ export class Input {
     for (let chunk; (chunk = await this.read(signal)) !== undefined;) yield chunk
   }
 
+  /** The next line with its line break, if that needs no waiting. */
+  takeLine() {
+    const line = this.#text.slice(0, this.#text.indexOf('\n') + 1)
+    this.#text = this.#text.slice(line.length)
+    return line || undefined
+  }
+
   /**
-   * Resolves with the next lines, each with its line break, or with none at the end. Only the last line may lack one.
+   * Resolves with the next whole lines as one text, which is empty at the end. Only the last line may lack its break.
    * @param {AbortSignal} signal
-   * @param {number} [max]
    */
-  async readLines(signal, max = Infinity) {
+  async readText(signal) {
     let start = ''
     for await (const chunk of this.chunks(signal)) {
-      const lines = []
-      let from = 0
-      for (let end; lines.length < max && (end = chunk.indexOf('\n', from) + 1); from = end)
-        lines.push(chunk.slice(from, end))
-      if (lines.length > 0) {
-        this.#text = chunk.slice(from) + this.#text
-        return lines.with(0, start + lines[0])
+      const end = chunk.lastIndexOf('\n') + 1
+      if (end > 0) {
+        this.#text = chunk.slice(end) + this.#text
+        return start + chunk.slice(0, end)
       }
       start += chunk
       checkLength(start.length, TEXT_MAX, '|')
     }
-    return start ? [start] : []
+    return start
+  }
+
+  /**
+   * Resolves with the next lines, each with its line break, or with none at the end.
+   * @param {AbortSignal} signal
+   * @param {number} [max]
+   */
+  async readLines(signal, max = Infinity) {
+    const text = await this.readText(signal)
+    const lines = []
+    let from = 0
+    for (let end; from < text.length && lines.length < max; from = end)
+      lines.push(text.slice(from, (end = text.indexOf('\n', from) + 1 || text.length)))
+    this.#text = text.slice(from) + this.#text
+    return lines
   }
 
   /**
@@ -121,8 +139,8 @@ export class Input {
    * @param {AbortSignal} signal
    */
   async *lines(signal) {
-    for (let lines; (lines = await this.readLines(signal)).length > 0;)
-      yield lines.map((line) => (line.endsWith('\n') ? line.slice(0, -1) : line))
+    for (let text; (text = await this.readText(signal));)
+      yield (text.endsWith('\n') ? text.slice(0, -1) : text).split('\n')
   }
 }
 

@@ -2,6 +2,7 @@
 import { fail, lacks, shortened } from '../refusal.js'
 import { EXPANSION_MAX, checkLength, giveWay } from './limits.js'
 import { optionsOf } from './options.js'
+import { remembered } from './remembered.js'
 
 /** @import { Builtin } from '../types.js' */
 
@@ -28,12 +29,17 @@ export function printf(args, { stdout }) {
   return stdout(formatted(format, values))
 }
 
+/** Texts and conversions take turns. */
+const piecesOfFormat = remembered((format) =>
+  format.split(CONVERSION).map((piece, at) => (at % 2 ? piece : unescaped('printf', piece, '"\''))),
+)
+
 /**
  * @param {string} format It is used again while there are values.
  * @param {string[]} values
  */
 function formatted(format, values) {
-  const pieces = format.split(CONVERSION).map((piece, at) => (at % 2 ? piece : unescaped('printf', piece, '"\'')))
+  const pieces = piecesOfFormat(format)
   let text = ''
   let used = 0
   do {
