@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { clientOf, logLevel } from '../../../dist/sdk/node.js'
+import { clientOf, connectKafka, logLevel } from '../../../dist/sdk/node.js'
 import { defer, open, until } from '../../support/node.mjs'
 import { seeded } from '../../support/seeded.mjs'
 
@@ -125,6 +125,30 @@ test('a table follows resets, also in a worker', async (t) => {
   await until('the tables are empty', () => have(''))
   await kafka.producer().send(records({ figs: '1' }))
   await until('the tables read the new topic', () => have('figs'))
+})
+
+test('a table without events drops its rows at a reset that keeps the definitions', async (t) => {
+  const { cluster, kafka } = await withTopic(t)
+  const { port, end } = cluster.lend()
+  defer(t, () => end())
+  const quiet = { logLevel: logLevel.NOTHING }
+  const external = await connectKafka({ brokers: await cluster.listen(), ...quiet })
+  defer(t, () => external.close())
+  const tables = [(await clientOf(port)).kafka(quiet), external].map((client) => client.table({ topic }))
+  const keys = () => tables.map((one) => [...one.getSnapshot().rows.keys()].join())
+  for (const key of ['apples', 'pears']) {
+    await cluster.reset({ keepDefinitions: true })
+    await kafka.producer().send(records({ [key]: '1' }))
+    await Promise.all(tables.map((table) => table.sync()))
+    assert.deepEqual(keys(), [key, key])
+  }
+
+  const outbox = await cluster.upstream({ topics: [topic], send: () => false, ...quiet })
+  await tables[0].put('unsent', '1')
+  await tables[1].sync()
+  await outbox.stop()
+  await cluster.reset({ keepDefinitions: true })
+  await until('the tables are empty', () => keys().join('') === '')
 })
 
 test('an idle table does not use up an injected fault', async (t) => {

@@ -5,8 +5,8 @@ import { Admin, lacksBrokers, topicIdOf } from '../admin/index.js'
 import { Reader } from './reader.js'
 
 /**
- * The pause between two checks of the topic's id, in ms. Workers and external clusters have no events that report a new
- * id.
+ * The pause between two checks of the topic, in ms. Workers and external clusters have no events that report a new id,
+ * or deleted records.
  */
 const CHECK_MS = 1000
 /** The number of checks after an event. A broker learns of a change later than the controller that reports it. */
@@ -108,7 +108,10 @@ export class Follower {
    */
   catchUp(waiting, at = 'highWatermark') {
     return this.withReader(async (reader) => {
-      if (reader.topicId) await reader.reach(await this.admin.listOffsets({ topic: this.#parts.topic, at }), waiting)
+      if (!reader.topicId) return
+      const listing = this.admin.listOffsets({ topic: this.#parts.topic, at })
+      const [ends] = await Promise.all([listing, this.#endIfTrimmed(reader)])
+      await reader.reach(ends, waiting)
     }, waiting)
   }
 
@@ -143,9 +146,23 @@ export class Follower {
       await sleep(CHECK_MS, signal)
       const { closed } = this.#parts.shared
       if (closed.aborted && !signal.aborted) return this.#parts.onError(closed.reason)
+      if (this.reader) await this.#endIfTrimmed(this.reader).catch(() => {})
       // Needless requests would keep the brokers awake, and use up injected faults.
       if (!this.#parts.shared.watch || this.reader?.hasEnded || this.#checksLeft > 0) await this.#checkTopicId()
     }
+  }
+
+  /**
+   * Ends a reader whose sink has records that are deleted now, if no event would tell of a reset that keeps the topic.
+   * @param {Reader} reader
+   */
+  async #endIfTrimmed(reader) {
+    const { shared, topic } = this.#parts
+    if (shared.watch || reader.hasEnded) return
+    const { firstOffsets } = reader
+    const starts = await this.admin.listOffsets({ topic, partitions: [...firstOffsets.keys()], at: 'logStart' })
+    if (starts.some(({ partition, offset }) => Number(offset) > Number(firstOffsets.get(partition))))
+      reader.ending.abort()
   }
 
   #checkTopicId() {

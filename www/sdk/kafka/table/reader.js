@@ -48,6 +48,12 @@ export class Reader {
    */
   nextOffsets = []
 
+  /**
+   * The offset of the first record that the sink has got, by partition.
+   * @type {Map<number, number>}
+   */
+  firstOffsets = new Map()
+
   isLoaded = false
   ending = closingForMany()
 
@@ -100,7 +106,9 @@ export class Reader {
         if (!sink) return
         this.#checkPartition(partition)
         if (this.hasEnded) return
-        await sink.read(partition, /** @type {FetchedRecord[]} */ (/** @type {unknown} */ (messages)))
+        const records = /** @type {FetchedRecord[]} */ (/** @type {unknown} */ (messages))
+        if (!this.firstOffsets.has(partition)) this.firstOffsets.set(partition, records[0].offset)
+        await sink.read(partition, records)
       },
     })
     const [[ends]] = await Promise.all([opened, running])
