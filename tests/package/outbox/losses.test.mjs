@@ -130,6 +130,55 @@ test('a flush rejects for a failing record that was deleted before the call', as
   await assert.rejects(outbox.flush(), DELETED)
 })
 
+for (const removal of ['deleteTopics', 'reset'])
+  test(`${removal} fails one flush in each tab if records waited, also after the next write`, async (t) => {
+    const { cluster, admin, server, start, write } = await setUp(t)
+    const remove = () => (removal === 'reset' ? cluster.reset() : admin.deleteTopics({ topics: [topic] }))
+    const tabs = await twoTabs(start)
+    for (const isCounted of [true, false]) {
+      server.answer = () => 503
+      await write('lost')
+      if (isCounted) await until('it has failed', () => tabs.every((tab) => tab.getSnapshot().failing))
+      await remove()
+      server.answer = () => 200
+      await write('next')
+      for (const tab of tabs) {
+        await assert.rejects(tab.flush(), DELETED)
+        await tab.flush()
+      }
+    }
+
+    await remove()
+    await write('last')
+    for (const tab of tabs) await tab.flush()
+    assert.deepEqual(new Set(server.accepted), new Set(['next', 'last']))
+  })
+
+test('a reset after drained() is no loss', async (t) => {
+  const { cluster, start, write } = await setUp(t)
+  const outbox = await start()
+  for (const value of 'abc') {
+    await write(value)
+    await outbox.flush()
+    await write(value)
+    await cluster.drained()
+    await cluster.reset()
+  }
+})
+
+test("waiting records are sent although the outbox's group was deleted", async (t) => {
+  const { admin, server, start, write } = await setUp(t)
+  server.answer = () => 503
+  const first = await start()
+  await write('a', 'b')
+  await until('it has failed', () => first.getSnapshot().failing)
+  await first.stop()
+  await admin.deleteGroups((await admin.listGroups()).groups.map(({ groupId }) => groupId))
+  server.answer = () => 200
+  await (await start()).flush()
+  assert.deepEqual(server.accepted, ['a', 'b'])
+})
+
 test('a deleted dead-letter topic fails one flush, unless its records were settled', async (t) => {
   const { admin, server, start, write, warnings } = await setUp(t)
   server.answer = () => 422

@@ -5,6 +5,7 @@ import { sleep } from '../platform/index.js'
 import { Backlog } from './backlog.js'
 import { NOTHING_COMMITTED, noProgress, progressOf } from './progress.js'
 import { isPassedOver } from './records.js'
+import { Unsent } from './unsent.js'
 
 /** The pause after a count, and the one after a failure, in ms. */
 const PAUSE_MS = 50
@@ -21,6 +22,7 @@ const CHANGES = ['partitionProgress', 'topicCreated', 'topicDeleted', 'partition
 
 /**
  * @typedef {import('./progress.js').Progress} Progress
+ * @typedef {import('../index.js').RecordMetadata} RecordMetadata
  */
 
 /**
@@ -50,6 +52,7 @@ export class Counter {
   #pause = new AbortController()
   /** The number of records that this thread has stored since the last count began. */
   #uncounted = 0
+  unsent = new Unsent()
 
   /** @type {Set<(topicId: string) => void>} */
   #listeners = new Set()
@@ -80,9 +83,11 @@ export class Counter {
     const count = messages.filter((message) => !isPassedOver(Object(message))).length
     this.pendingWrites.add(stored)
     stored.then(
-      () => {
+      (results) => {
         this.pendingWrites.delete(stored)
         if (count === 0) return
+        for (const { topicName, partition, baseOffset } of /** @type {RecordMetadata[]} */ (results))
+          if (topicName === this.#parts.topic) this.unsent.add(partition, Number(baseOffset))
         this.#parts.written((this.#uncounted += count))
         this.recountSoon()
       },
@@ -168,6 +173,7 @@ export class Counter {
       const undelivered = sentHere.get(partition)
       const isSentHere = undelivered && (!counted || undelivered.topicId === this.#topicId)
       const { upTo, tries } = isSentHere ? undelivered : (counted?.stored ?? noProgress())
+      if (counted) this.unsent.follow(partition, { upTo, tries }, counted.backlog)
       for (const [offset, count] of tries) {
         if (offset < (counted?.logStart ?? 0)) continue
         waiting++
@@ -185,6 +191,7 @@ export class Counter {
     const { topic, deadLetterTopic, failures, watch, signal, counted, failed } = this.#parts
     const topics = [topic, deadLetterTopic, failures.decisions.topic]
     const unwatch = watch((event) => {
+      if (event.type === 'topicDeleted' && event.topic === topic) this.unsent.deleted()
       // The settled letters stay until their other readers have committed.
       const isCommit =
         event.type === 'offsetsCommitted' && (event.group === outboxGroupOf(topic) || event.topic === deadLetterTopic)
@@ -237,6 +244,7 @@ export class Counter {
     this.#commits = text
     if (topicId !== this.#topicId) this.#partitions.clear()
     this.#topicId = failures.topicId = topicId
+    this.unsent.counted(topicId)
 
     for (const { partition, low: logStart, high: end } of ranges) {
       const committed = progressOf(commits.get(partition) ?? NOTHING_COMMITTED, { topic, topicId })

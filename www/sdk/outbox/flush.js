@@ -19,7 +19,12 @@ import { refused, topicDeleted } from './errors.js'
  * @param {AbortSignal} ended
  */
 export async function untilDelivered(parts, ended) {
-  const { told } = parts.losses
+  const { told, toldTopics } = parts.losses
+  const { unsent } = parts.counter
+  const deletion = () => {
+    if (!ended.aborted) parts.losses.toldTopics = unsent.losses
+    return topicDeleted(parts.topic)
+  }
   await Promise.allSettled(parts.counter.pendingWrites)
   const { topicId, ranges } = await parts.reader.extentOf(parts.topic)
   // Otherwise each flush would report the deletion, until somebody writes to the topic.
@@ -29,12 +34,12 @@ export async function untilDelivered(parts, ended) {
 
   await new Promise((resolve, reject) => {
     parts.counter.watchCounts((countedId) => {
-      const outcome = topicId && countedId === topicId ? outcomeOf(parts, topicId, ends) : topicDeleted(parts.topic)
+      const outcome = topicId && countedId === topicId ? outcomeOf(parts, topicId, ends) : deletion()
       if (outcome === true) resolve(undefined)
       else if (outcome) reject(outcome)
     }, ended)
   })
-  if (await parts.losses.report(told, { topicId, ranges }, ended)) throw topicDeleted(parts.topic)
+  if ((await parts.losses.report(told, { topicId, ranges }, ended)) || unsent.losses > toldTopics) throw deletion()
 }
 
 /**

@@ -34,6 +34,9 @@ export class Losses {
    */
   told = { topicId: '', lostTo: new Map() }
 
+  /** The number of the counter's `unsent.losses` that the program has been told of. */
+  toldTopics = 0
+
   /** @param {Parts} parts */
   constructor(parts) {
     this.#parts = parts
