@@ -6,7 +6,7 @@ import { get, request } from 'node:http'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
-import { connectKafka } from '../../../dist/sdk/node.js'
+import { ConfigResourceTypes, connectKafka } from '../../../dist/sdk/node.js'
 import { defer, fromRoot, sendTo, tabmq, until } from '../../support/node.mjs'
 import { scratch } from '../../support/storage/folders.mjs'
 
@@ -65,7 +65,7 @@ test('a download that fails midway breaks off, and its part is refused', { tags:
   await until('the cause is printed', () => /the snapshot has failed/.test(printed.err))
 })
 
-test('a backup that outlasts delete.retention.ms says so when it is taken and when it is restored', async (t) => {
+test('a backup that outlasts delete.retention.ms is refused, and such a file of an earlier release warns', async (t) => {
   const { kafka, url, post, printed } = await start(t, '--config', 'log.cleaner.backoff.ms=20')
   const configs = {
     'cleanup.policy': 'compact',
@@ -79,16 +79,25 @@ test('a backup that outlasts delete.retention.ms says so when it is taken and wh
   await kafka.admin().createTopics({ topics: [{ topic, numPartitions: 1, configEntries }] })
   // These take several reads, and the cleaner leaves a gap behind them.
   for (const key of 'abcdef') await producer.send({ topic, messages: [{ key, value: ' '.repeat(9e5) }] })
-  let file
+  let refusal = ''
   await until('a backup has outlasted it', async () => {
     for (const key of 'xxx') await producer.send({ topic, messages: [{ key, value: null }] })
     const response = await fetch(`${url}/snapshot`)
-    file = await response.arrayBuffer()
-    return response.headers.get('tabmq-outlasted-topics') === '1'
+    refusal = await response.text()
+    return !response.ok
   })
+  assert.match(refusal, /table-0 took longer than its delete\.retention\.ms/)
+
+  const longer = [{ name: 'delete.retention.ms', value: '600000' }]
+  await kafka
+    .admin()
+    .alterConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: topic, configEntries: longer }] })
+  const files = unzipSync(await (await fetch(`${url}/snapshot`)).bytes())
+  const manifest = { ...JSON.parse(strFromU8(files['manifest.json'])), outlasted: [topic] }
+  const file = zipSync({ ...files, 'manifest.json': strToU8(JSON.stringify(manifest)) }, { level: 0 })
   await post('/reset')
   assert.deepEqual((await post('/restore', file)).outlasted, [topic])
-  await until('both have warned', () => printed.err.match(/may have deleted keys .*: table\./g)?.length === 2)
+  await until('it has warned', () => /may have deleted keys .*: table\./.test(printed.err))
 })
 
 test(

@@ -3,8 +3,6 @@
 
 /** An option of `snapshot`: a function that gets the .zip piece by piece, and is awaited. */
 export const WRITE = Symbol.for('tabmq.writeSnapshot')
-/** An option of `snapshot`: a function that gets the manifest's `outlasted`. */
-export const OUTLASTED = Symbol.for('tabmq.outlasted')
 /** An option of `restore`: a function that gets the topics that are left with retention.ms=-1. */
 export const KEPT_FOREVER = Symbol.for('tabmq.keptForever')
 /** An option of `restore`: a function that is called if salvage has listed the snapshot's holes. */

@@ -44,7 +44,7 @@ export async function exportTopic(cluster, topic, given) {
   /** @type {Record<string, Uint8Array>} */
   const files = {}
   let bytes = 0
-  const { holes, isOutlasted } = await readTopic(cluster, topic, options, (partition, partitions) => {
+  const { holes } = await readTopic(cluster, topic, options, (partition, partitions) => {
     /** @type {Record<string, Uint8Array[]>} */
     let parts = {}
     return {
@@ -61,7 +61,6 @@ export async function exportTopic(cluster, topic, given) {
     }
   })
   warnOfHoles('the export', merged(holes))
-  warnOfOutlasted('the export', isOutlasted ? [topic] : [])
   return files
 }
 
@@ -80,19 +79,7 @@ export const endUnknown = (name) => (/** @type {Error & { type?: string }} */ er
 }
 
 /**
- * @param {string} what the export or snapshot that has these topics, as the warning names it
- * @param {string[]} topics
- */
-export function warnOfOutlasted(what, topics) {
-  if (topics.length > 0)
-    console.warn(
-      `tabmq: ${what} may have deleted keys or aborted records, because reading these topics took longer than their delete.retention.ms: ${topics.join(', ')}. Raise that config, and take another.`,
-    )
-}
-
-/**
- * Reads one partition after the other, and resolves with their holes and with `isOutlasted`. That is true if reading a
- * compacted topic took longer than its delete.retention.ms, so that tombstones may have been missed.
+ * Reads one partition after the other, and resolves with their holes.
  * @param {Cluster} cluster
  * @param {string} topic
  * @param {{ timeout?: number, signal?: AbortSignal, fileBytesMax?: number }} options
@@ -107,29 +94,26 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
     const isTable = JOURNAL_TOPICS.includes(topic) || Boolean(configs['cleanup.policy']?.includes('compact'))
     /** @type {import('./holes.js').Hole[]} */
     const holes = []
-    let followedMs = 0
+    const tombstonesMs = isTable ? Number(configs['delete.retention.ms'] ?? Infinity) : Infinity
     for (let partition = 0; partition < partitions.length; partition++) {
       const source = copier.export(topic, partition, fileBytes)
       const sink = sinkOf(partition, partitions.length)
-      const result = await readPartition(source, sink, { name: `${topic}-${partition}`, isTable, timeout, signal })
-      for (const [from, to] of result.holes) holes.push({ topic, partition, from, to })
-      followedMs = Math.max(followedMs, result.followedMs)
+      const reading = { name: `${topic}-${partition}`, isTable, tombstonesMs, timeout, signal }
+      for (const [from, to] of await readPartition(source, sink, reading)) holes.push({ topic, partition, from, to })
       source.free()
     }
-    // Tombstones and markers that the cleaner has removed leave no trace, so no reader can rule this out.
-    return { holes, isOutlasted: isTable && followedMs > Number(configs['delete.retention.ms'] ?? Infinity) }
+    return { holes }
   })
 }
 
 /**
- * Reads one partition into `sink`. The result's `followedMs` is the time from the first read to the last one that had a
- * gap in its offsets. It is measured by the wall clock, because tombstones expire by that.
+ * Reads one partition into `sink`, and resolves with its holes.
  * @param {import('../tabmq.js').PartitionExport} source
  * @param {Sink} sink
- * @param {{ name: string, isTable: boolean, timeout: number, signal?: AbortSignal }} reading isTable: later records
- *   take the place of deleted ones
+ * @param {{ name: string, isTable: boolean, tombstonesMs: number, timeout: number, signal?: AbortSignal }} reading
+ *   isTable: later records take the place of deleted ones. tombstonesMs: how long compaction keeps a tombstone
  */
-async function readPartition(source, sink, { name, isTable, timeout, signal }) {
+async function readPartition(source, sink, { name, isTable, tombstonesMs, timeout, signal }) {
   /** @type {{ start: number, next: number, end: number, hadGap: boolean, holes: number[][] } | undefined} */
   let progress
   /** @type {number[][]} */
@@ -140,7 +124,6 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
   let budget = FOLLOW_BYTES
   let firstReadAt = Infinity
   let lastProgressAt = 0
-  let followedMs = 0
   let restarts = 0
 
   for (;;) {
@@ -159,7 +142,6 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
       source.restart(!isFresh && !isTable)
       if (isFresh) firstEnd = Infinity
       firstReadAt = Infinity
-      followedMs = 0
       continue
     }
 
@@ -171,7 +153,15 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
     outOfRange = undefined
 
     holes.push(...progress.holes)
-    if (progress.hadGap) followedMs = Math.max(followedMs, Date.now() - firstReadAt)
+    // The gap may have had the tombstone or the abort marker of a saved record. Those expire by the wall clock.
+    if (progress.hadGap && Date.now() - firstReadAt > tombstonesMs)
+      throw new KafkaJSError(
+        coded(
+          'exportOutlasted',
+          'Reading {name} took longer than its delete.retention.ms, so deleted keys could return. Try again, or raise that config.',
+          { name },
+        ),
+      )
     firstReadAt = Math.min(firstReadAt, date)
     firstEnd = Math.min(firstEnd, progress.end)
 
@@ -193,5 +183,5 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
   }
 
   await sink.end({ start: Number(progress?.start), end: Number(progress?.next) })
-  return { holes, followedMs }
+  return holes
 }

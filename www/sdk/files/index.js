@@ -1,5 +1,5 @@
 // Topics as Kafka's own files, and snapshots of a whole cluster.
-export { KEPT_FOREVER, OUTLASTED, SALVAGED, UnpackedSnapshot, WRITE } from './command-keys.js'
+export { KEPT_FOREVER, SALVAGED, UnpackedSnapshot, WRITE } from './command-keys.js'
 export { exportTopic } from './export.js'
 export { JobTokens, saveJobFiles } from './job-files.js'
 export { describeHoles } from './holes.js'

@@ -17,8 +17,9 @@
 //
 // Version 7 also has "missing": [{ "topic": "orders", "partition": 0, "from": 5, "to": 7 }], the offsets that the cluster had
 // lost to damage. Each topic also has "inherited" (inherited-configs.js) and "discarded": the paths of files that were already
-// written when the log start offset overtook the export. A restore ignores those files. It may have "outlasted":
-// the compacted topics whose export took longer than their delete.retention.ms. Salvage adds "salvaged": true.
+// written when the log start offset overtook the export. A restore ignores those files. Up to 0.9.0, it may have
+// "outlasted": the compacted topics whose export took longer than their delete.retention.ms. Salvage adds
+// "salvaged": true.
 //
 // Version 8 also has "jobFiles": [{ "name": "uploads", "id": "photo-7", "token": "…", "bytes": 3000000 }], whose bytes are in
 // job-files/0 and so on (job-files.js).

@@ -20,7 +20,6 @@ import { sleep } from '../platform/index.js'
 import { entriesIn, unpackInSteps } from '../zip/index.js'
 import { Admin, EVENT_BYTES_MAX, KEEP, createJournal, hasRows, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { FILES, KEPT_FOREVER, SALVAGED } from './command-keys.js'
-import { warnOfOutlasted } from './export.js'
 import { warnOfHoles } from './holes.js'
 import { configsToRestore, defaultRetention } from './inherited-configs.js'
 import { checkJobFiles, putIntoJournal, withJobFiles } from './job-files.js'
@@ -190,7 +189,10 @@ export async function restore(cluster, file, given, target) {
         if (manifest.salvaged) given[SALVAGED]?.()
         const { missing = [], outlasted } = manifest
         warnOfHoles('the snapshot', missing)
-        warnOfOutlasted('the snapshot', outlasted ?? [])
+        if (outlasted)
+          console.warn(
+            `tabmq: the snapshot may have deleted keys or aborted records, because reading these topics took longer than their delete.retention.ms: ${outlasted.join(', ')}. Raise that config, and take another.`,
+          )
         return {
           ...summary,
           ...acls.summary(),

@@ -21,8 +21,8 @@ import {
 import { sleep } from '../platform/index.js'
 import { ZipWriter, checkCount, checkSize } from '../zip/index.js'
 import { isCompacted, isEmptied, ownConfigs, topicIdOf } from '../kafka/index.js'
-import { OUTLASTED, WRITE } from './command-keys.js'
-import { endUnknown, readTopic, warnOfOutlasted } from './export.js'
+import { WRITE } from './command-keys.js'
+import { endUnknown, readTopic } from './export.js'
 import { merged, warnOfHoles } from './holes.js'
 import { configsToSave } from './inherited-configs.js'
 import { JobTokens, saveJobFiles } from './job-files.js'
@@ -215,7 +215,6 @@ function saveCluster(cluster, given, holdQueues, authorizer) {
     const topics = results.map(({ entry }) => entry)
     // The cluster also remembers holes that its logs were trimmed beyond.
     const missing = merged([...results.flatMap(({ holes }) => holes), ...(changes?.holes ?? []), ...cluster.losses()])
-    const outlasted = results.flatMap(({ entry, isOutlasted }) => (isOutlasted ? entry.topic : []))
     const contents = {
       topics,
       groups,
@@ -226,7 +225,6 @@ function saveCluster(cluster, given, holdQueues, authorizer) {
       // They are read last, so that no saved record is newer than its ACLs.
       acls: await storedAcls(cluster, { signal }),
       hasAuthorizer: ['enforced', 'stored'].includes(await authorizer.state()),
-      ...(outlasted.length > 0 && { outlasted }),
     }
 
     const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, ...contents })
@@ -235,8 +233,6 @@ function saveCluster(cluster, given, holdQueues, authorizer) {
     checkLimits()
 
     warnOfHoles(NAME, missing)
-    warnOfOutlasted(NAME, outlasted)
-    given[OUTLASTED]?.(outlasted)
     return joined(parts)
   })
 }

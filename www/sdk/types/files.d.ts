@@ -67,8 +67,8 @@ export interface RestoreSummary {
   /** Only if the saved cluster had lost records to damage: their old offsets. `to` is exclusive, or null if unknown. */
   missing?: { topic: string; partition: number; from: number; to: number | null }[]
   /**
-   * Only if saving compacted topics outlasted their `delete.retention.ms`. They may have deleted keys or aborted
-   * records.
+   * Only if 0.9.0 or earlier took longer to save compacted topics than their `delete.retention.ms`. They may have
+   * deleted keys or aborted records.
    */
   outlasted?: string[]
   /** Only if the snapshot lacks the files of some jobs, as one from `salvage` may. These jobs will fail. */

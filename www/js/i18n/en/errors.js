@@ -315,6 +315,8 @@ export default {
 
   // A topic's files, and batches
   'error.file': '{file}, byte {at}: {cause}',
+  'error.exportOutlasted':
+    'Reading {name} took longer than its delete.retention.ms, so deleted keys could return. Try again, or raise that config.',
   'error.exportOutrun': '{name} changes faster than it can be read. Try again with fewer writes.',
   'error.endUnknown':
     '{name} may have acknowledged records that can’t be read until more replicas are in sync. Start the brokers that are down, or free some storage.',

@@ -303,6 +303,8 @@ export default {
 
   // 토픽의 파일과 배치
   'error.file': '{file}, {at}바이트 위치: {cause}',
+  'error.exportOutlasted':
+    '{name} 파티션을 읽는 데 delete.retention.ms보다 오래 걸려서 삭제한 키가 되살아날 수 있습니다. 다시 시도하거나 이 설정을 늘리세요.',
   'error.exportOutrun': '{name} 파티션이 읽는 속도보다 빠르게 바뀝니다. 쓰기를 줄이고 다시 시도하세요.',
   'error.endUnknown':
     '동기화 레플리카가 부족해 {name}의 레코드를 모두 읽지 못할 수 있습니다. 중지된 브로커를 시작하거나 저장 공간을 확보하세요.',

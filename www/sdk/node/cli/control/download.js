@@ -24,13 +24,12 @@ export class Download {
     this.#response = response
   }
 
-  /** @param {(write: (bytes: Uint8Array) => Promise<void>) => Promise<Record<string, number>>} take gives headers */
+  /** @param {(write: (bytes: Uint8Array) => Promise<void>) => Promise<void>} take */
   async send(take) {
     const response = this.#response.setHeader('content-type', 'application/zip')
     try {
-      const headers = await take((bytes) => this.#write(bytes))
-      if (response.headersSent) response.addTrailers(headers)
-      else response.writeHead(200, { ...headers, 'content-length': Number(this.#unsent?.size) })
+      await take((bytes) => this.#write(bytes))
+      if (!response.headersSent) response.writeHead(200, { 'content-length': Number(this.#unsent?.size) })
       await this.#sendUnsent()
       response.end()
     } catch (error) {

@@ -1,6 +1,6 @@
 // The routes by which the control port acts on the cluster (docs/node/tests.md).
 import { JOURNAL_TOPIC } from '../../../base/index.js'
-import { OUTLASTED, WRITE } from '../../../files/index.js'
+import { WRITE } from '../../../files/index.js'
 import { SnapshotFile } from '../../migrate/snapshot-file.js'
 import { received, restorerOf } from '../snapshots.js'
 import { HttpError, switchesIn, withoutParameters } from './port.js'
@@ -91,12 +91,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   async function snapshotNow(write, signal) {
     // Without a broker the snapshot would wait for its timeout, and so would any reset that is queued behind it.
     if (!states().some(({ state }) => state === 'running')) throw new HttpError(409, 'No broker is running.')
-    /** @type {Record<string, number>} */
-    const headers = {}
-    const reportOutlasted = (/** @type {string[]} */ { length }) =>
-      length && (headers['tabmq-outlasted-topics'] = length)
-    await cluster.snapshot({ signal, ...{ [WRITE]: write, [OUTLASTED]: reportOutlasted } })
-    return headers
+    await cluster.snapshot({ signal, ...{ [WRITE]: write } })
   }
 
   /** @param {import('./port.js').Call} call */
