@@ -33,6 +33,32 @@ test('a cluster in memory starts no worker until its prerendered page is shown',
   assert.deepEqual(seen, { wasOpen: false, role: 'owner' })
 })
 
+test('a prerendered page compiles the wasm before it is shown', LIMIT, async (t) => {
+  const page = await openBlank(t)
+  const seen = await page.evaluate(async () => {
+    const { createCluster } = await import('/sdk/index.js')
+    let workers = 0
+    globalThis.Worker = class extends Worker {
+      constructor(...given) {
+        super(...given)
+        workers++
+      }
+    }
+    const { compileStreaming } = WebAssembly
+    const compiled = Promise.withResolvers()
+    WebAssembly.compileStreaming = (response) => compileStreaming(response).finally(compiled.resolve)
+
+    Object.defineProperty(document, 'prerendering', { value: true })
+    const opening = createCluster()
+    await compiled.promise
+    const hidden = { workers, locks: (await navigator.locks.query()).held }
+
+    document.dispatchEvent(new Event('prerenderingchange'))
+    return { hidden, role: (await opening).role }
+  })
+  assert.deepEqual(seen, { hidden: { workers: 0, locks: [] }, role: 'owner' })
+})
+
 test('a cluster starts in a page that stands still for longer than a worker may take', LIMIT, async (t) => {
   const page = await openBlank(t)
   page.on('dialog', (dialog) => setTimeout(() => dialog.accept(), 22_000))

@@ -99,6 +99,7 @@ export const nextTask = setImmediate
 /** An emulated DOM's user agent is that of WebKit, so it can't tell. */
 export const canLosePorts = false
 
+export const isPrerendered = () => false
 export async function untilShown() {}
 
 /** @type {typeof import('./ui.js').serveUi} */

@@ -25,9 +25,12 @@ export const storageRule = {
 /** See base/next-task.js. */
 export const canLosePorts = true
 
+/** True while the browser loads this page in advance. */
+export const isPrerendered = () => Boolean(Object(globalThis.document).prerendering)
+
 /** A prerendered page gets neither workers nor locks until the visitor opens it, so no time limit may run before. */
 export async function untilShown() {
-  if (Object(globalThis.document).prerendering)
+  if (isPrerendered())
     await new Promise((shown) => document.addEventListener('prerenderingchange', shown, { once: true }))
 }
 

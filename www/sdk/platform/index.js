@@ -9,6 +9,7 @@ export {
   defaultMemoryBytes,
   hangUp,
   isPersisted,
+  isPrerendered,
   listSourceQueues,
   listen,
   nextTask,

@@ -44,6 +44,7 @@ import {
   closingForMany,
   connectHub,
   hubFor,
+  isPrerendered,
   onPageCache,
   openFolder,
   openModule,
@@ -284,9 +285,14 @@ export class Ownership {
   /** @param {() => Promise<void>} turn */
   async #open(turn) {
     const { storage, tabs, takeOver, wasmUrl, dataDir, wait, temporary } = this.#options
-    await checkPlatform(storage)
+    const checked = checkPlatform(storage)
     // The steps that follow report each failure of the early ones.
-    this.#module = await openModule(wasmUrl, () => this.#startAhead().catch(() => {}))
+    const startAhead = () => checked.then(() => this.#startAhead()).catch(() => {})
+    // All users of the wasm wait for `startAhead`, which would take until a prerendered page is shown.
+    const module = openModule(wasmUrl, isPrerendered() ? undefined : startAhead)
+    module.catch(() => {})
+    await checked
+    this.#module = await module
     await turn()
     this.closed.throwIfAborted()
 
