@@ -33,18 +33,23 @@ async function outputOf(script, signal = new AbortController().signal, reader = 
     stderr() {},
     remark() {},
     findStored: async () => undefined,
-    async run(fields, context) {
-      const action = actionOfCommand(fields)
-      if (action.kind === 'builtin') return (await BUILTINS[action.name](action.args, context)) || 0
-      if (action.kind === 'remark') await context.stdout(`${action.sentence}\n`)
-      else
-        await context.stdout(
-          `${action.kind === 'brokers' ? `${action.verb} ${action.names}` : action.args.join('|')}\n`,
-        )
-      return 0
+    // As in the page, a command that need not wait returns no promise.
+    run(fields, context) {
+      const code = runAction(actionOfCommand(fields), context)
+      return code instanceof Promise ? code.then((code) => code || 0) : code || 0
     },
   })
   return out
+}
+
+/**
+ * @param {import('../../../www/js/terminal/types.js').Action} action
+ * @param {import('../../../www/js/terminal/types.js').Context} context
+ */
+function runAction(action, context) {
+  if (action.kind === 'builtin') return BUILTINS[action.name](action.args, context)
+  if (action.kind === 'remark') return context.stdout(`${action.sentence}\n`)
+  return context.stdout(`${action.kind === 'brokers' ? `${action.verb} ${action.names}` : action.args.join('|')}\n`)
 }
 
 /** @param {string} text */
@@ -213,11 +218,12 @@ test('a timer can interrupt any loop', async () => {
   }
 })
 
+/** @this {MessagePort} */
+function drop() {
+  this.close()
+}
+
 test('a timer can interrupt a loop if the browser drops its messages', async (t) => {
-  /** @this {MessagePort} */
-  function drop() {
-    this.close()
-  }
   const posts = t.mock.method(MessagePort.prototype, 'postMessage', drop)
   const interrupt = new AbortController()
   const running = outputOf('while :; do echo a; done | cat', interrupt.signal, () => {
@@ -225,6 +231,20 @@ test('a timer can interrupt a loop if the browser drops its messages', async (t)
     if (posts.mock.callCount() > 1) setTimeout(() => interrupt.abort())
   })
   await assert.rejects(running, { name: 'AbortError' })
+})
+
+test('a busy script leaves another its share of the time', async (t) => {
+  // This makes it certain that no message comes between the two scripts' timers.
+  t.mock.method(MessagePort.prototype, 'postMessage', drop)
+  const interrupt = new AbortController()
+  let turns = 0
+  const busy = outputOf('while :; do echo; done', interrupt.signal, () => void turns++)
+  // Each change of the count shows that the busy script has had a turn in between.
+  const counts = new Set()
+  await outputOf('for i in {1..300}; do echo $(echo $i); done', undefined, () => void counts.add(turns))
+  interrupt.abort()
+  await assert.rejects(busy, { name: 'AbortError' })
+  assert.ok(counts.size < 150, `${counts.size} turns`)
 })
 
 test("a pipe's reader gets a loop's lines together, and in order", async () => {

@@ -40,6 +40,8 @@ export function checkWords(count) {
  * @type {number | undefined}
  */
 let began
+/** How many scripts and stages of pipelines wait for their turn. The more there are, the shorter a turn is. */
+let resting = 0
 
 /**
  * Returns a promise if scripts have kept the page busy, so that it can draw and take Ctrl-C. Throws once the signal is
@@ -49,7 +51,7 @@ let began
  */
 export function giveWay(signal) {
   signal.throwIfAborted()
-  if (began !== undefined) return performance.now() - began > WORK_MS ? rest(began, signal) : undefined
+  if (began !== undefined) return performance.now() - began > WORK_MS / (resting || 1) ? rest(signal) : undefined
   began = performance.now()
   // A timer would be late in a hidden tab, and a script that mostly waits would then count as busy.
   const { port1, port2 } = new MessageChannel()
@@ -61,13 +63,12 @@ export function giveWay(signal) {
   return undefined
 }
 
-/**
- * @param {number} since
- * @param {AbortSignal} signal
- */
-async function rest(since, signal) {
+/** @param {AbortSignal} signal */
+async function rest(signal) {
+  resting++
   await new Promise((resolve) => setTimeout(resolve, REST_MS))
-  // A browser can drop the message.
-  if (began === since) began = undefined
+  resting--
+  // The message can be dropped, or come only after the next script's timer.
+  began = undefined
   signal.throwIfAborted()
 }

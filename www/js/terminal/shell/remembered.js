@@ -14,10 +14,12 @@ export function remembered(parse) {
   const results = new Map()
   return (text) => {
     if (text.length > LENGTH_MAX) return parse(text)
-    let result = results.get(text)
-    if (result) return result
+    const known = results.get(text)
+    if (known) return known
+
+    const result = parse(text)
     if (results.size >= COUNT_MAX) results.clear()
-    results.set(text, (result = parse(text)))
+    results.set(text, result)
     return result
   }
 }

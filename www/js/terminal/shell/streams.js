@@ -126,10 +126,14 @@ export class Input {
    */
   async readLines(signal, max = Infinity) {
     const text = await this.readText(signal)
+    /** @type {string[]} */
     const lines = []
     let from = 0
-    for (let end; from < text.length && lines.length < max; from = end)
-      lines.push(text.slice(from, (end = text.indexOf('\n', from) + 1 || text.length)))
+    while (from < text.length && lines.length < max) {
+      const end = text.indexOf('\n', from) + 1 || text.length
+      lines.push(text.slice(from, end))
+      from = end
+    }
     this.#text = text.slice(from) + this.#text
     return lines
   }
