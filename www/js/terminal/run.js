@@ -69,7 +69,7 @@ export async function runSteps(steps, terminal) {
     signal.throwIfAborted()
   } catch (error) {
     if (signal.aborted) scope.status = INTERRUPTED
-    else if (error instanceof Jump) scope.status = error.kind === 'exit' ? error.number : 0
+    else if (error instanceof Jump) scope.status = error.number
     else throw error
   } finally {
     // A pasted script must not leave its `set -e` behind.

@@ -35,6 +35,8 @@ export interface Context {
   findStored(path: string, context: Context): Promise<Found | undefined>
   /** How many scripts and compound commands are around this one. */
   depth: number
+  /** How many loops of the same shell are around this command. */
+  loops?: number
   /** A failure is expected here, so `set -e` ignores it. */
   isCondition?: boolean
   isBackground?: boolean

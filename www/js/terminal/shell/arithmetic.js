@@ -85,6 +85,7 @@ export function* calculate(node, scope, expand, depth = 0) {
     case undefined:
       return 0n
     case 'ArithmeticWord':
+      if (!node.value) fail('arithmetic syntax error: operand expected')
       return valueOf(/[$`"]/.test(node.value) ? yield* expand(node.value) : node.value, scope)
     case 'ArithmeticCommandExpansion':
       return valueOf(yield* expand(node.text), scope)

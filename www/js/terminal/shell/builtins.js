@@ -24,7 +24,7 @@ export const BUILTINS = {
   export: control.exportVariables,
   break: control.jump('break'),
   continue: control.jump('continue'),
-  exit: control.jump('exit'),
+  exit: control.exit,
   egrep: (args, context) => grep(['-E', ...args], context),
   ll: (args, context) => ls(['-l', ...args], context),
   hostname: (_, { stdout, container = 'localhost' }) => stdout(`${container}\n`),

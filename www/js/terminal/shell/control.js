@@ -190,14 +190,24 @@ function* readVariables(args, { stdin, stderr, signal, scope }) {
 
   const { separators } = scope
   const isSpace = (/** @type {string} */ letter) => /\s/.test(letter) && separators.includes(letter)
-  let from = 0
+  /** @param {number} at */
+  function afterSpaces(at) {
+    while (isSpace(rest[at])) at++
+    return at
+  }
+  let from = afterSpaces(0)
   for (const [at, name] of operands.entries()) {
-    while (isSpace(rest[from])) from++
     let end = from
-    if (at < operands.length - 1) while (end < rest.length && !separators.includes(rest[end])) end++
-    else for (end = rest.length; end > from && isSpace(rest[end - 1]);) end--
+    while (end < rest.length && !separators.includes(rest[end])) end++
+    let next = afterSpaces(end)
+    if (separators.includes(rest[next])) next = afterSpaces(next + 1)
+    // The last variable gets all further fields.
+    if (at === operands.length - 1 && next < rest.length) {
+      end = rest.length
+      while (isSpace(rest[end - 1])) end--
+    }
     scope.set(name, [rest.slice(from, end)])
-    from = end + 1
+    from = next
   }
   return line.endsWith('\n') ? 0 : 1
 }
@@ -225,11 +235,17 @@ export const bracket = (args, context) =>
   args.at(-1) === ']' ? test(args.slice(0, -1), context) : fail("[: missing ']'")
 
 /**
- * @param {Jump['kind']} kind
+ * @param {'break' | 'continue'} kind
  * @returns {Builtin}
  */
 export const jump =
   (kind) =>
-  ([number], { scope }) => {
-    throw new Jump(kind, number ? countOf(kind, number) % 256 : kind === 'exit' ? scope.status : 1)
+  ([number = '1'], { loops, stderr }) => {
+    if (!loops) return stderr(`${kind}: only meaningful in a loop\n`)
+    throw new Jump(kind, Math.min(loops, countOf(kind, number) || lacks(kind, number)))
   }
+
+/** @type {Builtin} */
+export function exit([number], { scope }) {
+  throw new Jump('exit', number ? countOf('exit', number) % 256 : scope.status)
+}

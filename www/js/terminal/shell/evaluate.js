@@ -70,14 +70,14 @@ const runCommands = async (list, context) => perform(runList(list, context))
  * @param {(context: Context) => Promise<number>} run
  */
 export async function inSubshell(context, run) {
-  const inner = { ...context, scope: context.scope.copy() }
+  const inner = { ...context, scope: context.scope.copy(), loops: 0 }
   // With an empty stack, because each of the nested scripts may have deeply nested words.
   await undefined
   try {
     return await run(inner)
   } catch (error) {
     if (!(error instanceof Jump) || (error === BROKEN_PIPE && context.signal.aborted)) throw error
-    return error.kind === 'exit' ? error.number : 0
+    return error.number
   }
 }
 
@@ -196,10 +196,11 @@ function* valuesOf(words, context) {
 
 /**
  * @param {Bash.While | Bash.For | Bash.ArithmeticFor} loop
- * @param {Context} context
+ * @param {Context} outer
  * @returns {Steps<number>}
  */
-function* runLoop(loop, context) {
+function* runLoop(loop, outer) {
+  const context = { ...outer, loops: (outer.loops ?? 0) + 1 }
   const { scope } = context
   const values = loop.type === 'For' && loop.wordlist ? yield* valuesOf(loop.wordlist, context) : scope.args.slice(1)
   let code = 0
@@ -210,9 +211,13 @@ function* runLoop(loop, context) {
     } else if (loop.type === 'ArithmeticFor') {
       yield* expanderOf(context).number(turn === 0 ? loop.initialize : loop.update)
       if (loop.test && !(yield* expanderOf(context).number(loop.test))) return code
-    } else if (((yield* runClause(loop.clause, context)) === 0) !== (loop.kind === 'while')) return code
+    }
 
     try {
+      if (loop.type === 'While') {
+        const succeeds = (yield* runClause(loop.clause, context)) === 0
+        if (succeeds !== (loop.kind === 'while')) return code
+      }
       code = yield* runList(loop.body, context)
     } catch (error) {
       if (!(error instanceof Jump) || error.kind === 'exit') throw error
@@ -361,7 +366,7 @@ export function outputTo(path, appends, context) {
  */
 function* textOfHereDoc({ body, delimiter, operator }, context) {
   const value = delimiter?.quoted ? body.text : body.text.replace(/\\(?:\n|([$`\\]))/g, '$1')
-  const text = yield* expanderOf(context).text({ parts: body.parts, text: body.text, value })
+  const text = yield* expanderOf(context).text({ parts: body.parts, text: '', value })
   return operator === '<<-' ? text.replace(/^\t+/gm, '') : text
 }
 

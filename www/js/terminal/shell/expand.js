@@ -32,6 +32,7 @@ const FLAG_LENGTH = 40
 /** Courses for Windows print such paths without quotes, and bash would drop their backslashes. */
 const WINDOWS_PATH =
   /^(--[\w-]+=)?([A-Z]:|\.\.?|[\w-]*(?=.*\.(log|index|timeindex|properties|config|json|txt|csv)$))(\\(\.\.|[\w*][\w*.,:-]*))+\\?$/i
+const WILDCARD = /([*?])/
 const RANGE = /^\{(-?\d{1,15}|[a-z])\.\.(-?\d{1,15}|[a-z])(?:\.\.-?(\d{1,15}))?\}$/i
 
 let temporaryCount = 0
@@ -51,12 +52,23 @@ function unsupported(text) {
 const partsOf = ({ parts, text, value }) => parts ?? [{ type: 'Literal', text, value, pos: 0, end: 0 }]
 
 /** @param {Pick<Word, 'parts' | 'text' | 'value'>} word */
-const partsOfWord = (word) =>
-  partsOf(
-    word.text.includes('\\') && word.text.length < PATH_MAX && WINDOWS_PATH.test(word.text)
-      ? { text: word.text, value: word.text }
-      : word,
-  )
+function partsOfWord(word) {
+  const { text } = word
+  if (text.includes('\\') && text.length < PATH_MAX && WINDOWS_PATH.test(text)) return partsOf({ text, value: text })
+  return text.startsWith('~') ? withHome(partsOf(word)) : partsOf(word)
+}
+
+/**
+ * Replaces the `~` with which a word begins. The home folder is the root.
+ * @param {readonly WordPart[]} parts
+ * @returns {readonly WordPart[]}
+ */
+function withHome(parts) {
+  const [first] = parts
+  if (first?.type !== 'Literal') return parts
+  const isHome = first.text.startsWith('~/') || (first.text === '~' && parts.length === 1)
+  return isHome ? parts.with(0, { ...first, text: '', value: first.value.slice(1) || '/' }) : parts
+}
 
 /** Parses the text of one word. */
 const partsOfText = remembered((text) => {
@@ -292,10 +304,11 @@ const patternOf = (pieces) =>
     ({ text, wildcard }) => /** @type {import('./globs.js').Pattern} */ (wildcard ? [wildcard] : [...text]),
   )
 
-const anyOf = remembered((letters) => new RegExp(`[${letters.replace(/[\\\]^-]/g, '\\$&')}]`))
+/** A text that is split at it keeps the letters, in every other place. */
+const anyOf = remembered((letters) => new RegExp(`([${letters.replace(/[\\\]^-]/g, '\\$&')}])`))
 
 /**
- * The value of texts and variables. Undefined if one is unset, empty or to be split, and for any other part.
+ * The value of texts and variables. Undefined if one is unset, empty, split or a pattern, and for any other part.
  * @param {readonly WordPart[]} parts
  * @param {boolean} isQuoted
  * @param {Context['scope']} scope
@@ -319,7 +332,6 @@ function plainValueOf(parts, isQuoted, scope) {
 function plainValueOfPart(part, isQuoted, scope) {
   switch (part.type) {
     case 'Literal':
-      return !isQuoted && /^~(\/|$)/.test(part.text) ? part.value.slice(1) || '/' : part.value
     case 'SingleQuoted':
     case 'AnsiCQuoted':
       return part.value
@@ -328,7 +340,8 @@ function plainValueOfPart(part, isQuoted, scope) {
       return plainValueOf(part.parts, true, scope)
     case 'SimpleExpansion': {
       const value = scope.variable(part.text.slice(1))
-      return value && (isQuoted || !anyOf(scope.separators).test(value)) ? value : undefined
+      if (!value) return undefined
+      return isQuoted || !(anyOf(scope.separators).test(value) || WILDCARD.test(value)) ? value : undefined
     }
     default:
       return undefined
@@ -344,20 +357,31 @@ function groupsOf(pieces, scope) {
   /** @type {Piece[][]} */
   const groups = []
   let begins = true
+  /** White space has ended an argument, and the next other separator belongs to it. */
+  let isAfterSpace = false
   /** @param {Piece} piece */
   function add(piece) {
     if (begins) groups.push([piece])
     else groups[groups.length - 1].push(piece)
-    begins = false
+    begins = isAfterSpace = false
   }
+  /** @param {string} separator */
+  function separate(separator) {
+    const isSpace = /\s/.test(separator)
+    if (begins && !isSpace && !isAfterSpace) add({ text: '' })
+    isAfterSpace = isSpace && (isAfterSpace || !begins)
+    begins = true
+  }
+  /** @param {string} word */
+  function addPattern(word) {
+    for (const text of word.split(WILDCARD))
+      if (text) add({ text, wildcard: text === '*' ? ANY : text === '?' ? ONE : undefined })
+  }
+
   for (const piece of pieces) {
     if (piece.begins) begins = true
     if (!piece.splits) add(piece)
-    else
-      piece.text.split(anyOf(scope.separators)).forEach((text, at) => {
-        if (at > 0) begins = true
-        if (text) add({ text })
-      })
+    else piece.text.split(anyOf(scope.separators)).forEach((text, at) => (at % 2 ? separate(text) : addPattern(text)))
   }
   return groups
 }
@@ -372,7 +396,7 @@ const isBraces = ({ type }) => type === 'BraceExpansion'
  */
 function* withoutBraces(parts, depth = 0) {
   const at = parts.findIndex(isBraces)
-  if (at < 0) return yield parts
+  if (at < 0) return yield withHome(parts)
   if (depth > DEPTH_MAX) refuse(t('commands.tooDeep', { max: DEPTH_MAX }))
   for (const choice of choicesOf(parts[at].text))
     yield* withoutBraces([...parts.slice(0, at), ...choice, ...parts.slice(at + 1)], depth + 1)
