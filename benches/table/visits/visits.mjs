@@ -107,7 +107,7 @@ async function firstVisit(browser, kind, rows) {
     url.startsWith('/benches/') ? fromRoot(url.slice(1)) : join(job.dist, url),
   )
 
-  // Chromium caches the code of a script at its second use.
+  // A browser may fill its caches of compiled code only at the second visit.
   await visit(browser, kind, async () => {})
   return (await Promise.all(files.map(gzipped))).reduce((sum, bytes) => sum + bytes)
 }
@@ -124,8 +124,10 @@ function timeVisit(browser, kind, rows, slower) {
       ({ shownMs, rows }) => /** @type {const} */ ([shownMs, JSON.stringify(rows.toSorted((a, b) => a.id - b.id))]),
     )
     if (shown !== JSON.stringify(rows)) throw new Error(`The rows of ${kind} differ.`)
+    if (requested.size > 0) throw new Error(`The HTTP cache lacked ${[...requested].join(', ')}.`)
     return { ms }
   }
+  requested.clear()
   return visit(browser, kind, read, slower ? (navigate) => slowDown(browser, slower, navigate) : undefined)
 }
 
