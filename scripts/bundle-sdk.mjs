@@ -309,7 +309,8 @@ async function bundleAmqp() {
     'file-names.js': exporting({
       WASM_NAME: 'queues_bg.wasm',
       WORKER_NAME: 'amqp-worker.js',
-      INLINE_NAME: 'tabmq/amqp/inline',
+      INLINE_NAME: "'tabmq/amqp/inline' or 'tabmq/jobs/inline'",
+      OPENER_NAME: 'openQueues',
     }),
   }
   /**
@@ -351,7 +352,12 @@ async function bundleRegistry() {
   const texts = {
     'glue.js': await registryGlue(),
     'file-urls.js': NO_FILES.replace('undefined', `new URL('./${wasm}', import.meta.url)`),
-    'file-names.js': exporting({ WASM_NAME: wasm, WORKER_NAME: undefined, INLINE_NAME: 'tabmq/registry/inline' }),
+    'file-names.js': exporting({
+      WASM_NAME: wasm,
+      WORKER_NAME: undefined,
+      INLINE_NAME: "'tabmq/registry/inline'",
+      OPENER_NAME: 'openRegistry',
+    }),
   }
   const embedded = exporting({ wasmText: await packed(wasm), workerText: undefined, hubText: undefined })
   const inline = { ...texts, 'embedded.js': embedded, 'file-urls.js': NO_FILES }

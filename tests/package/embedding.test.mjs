@@ -1,12 +1,15 @@
 // The package on sites with strict headers, and in environments where a cluster is impossible and the error says why.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { serve } from '../../scripts/serve.mjs'
-import { defer, fromRoot, openChromium } from '../support/browser.mjs'
+import { defer, fromRoot, openChromium, temporaryProfile } from '../support/browser.mjs'
 import { until } from '../support/node.mjs'
 
 const PAGE = '/pages/blank.html'
+const WASM = readFileSync(fromRoot('dist/sdk/tabmq_bg.wasm'))
 
 /**
  * @param {import('node:test').TestContext} t
@@ -171,8 +174,48 @@ test('a file that a bundler left behind is named, with the setting that helps', 
   // Development servers answer unknown paths with the page.
   const another = await use(page, undefined, { wasmUrl: PAGE })
   assert.match(another.message, /blank\.html could not be loaded: what is there is no WebAssembly \(text\/html\)/)
+  const queues = await use(page, undefined, { wasmUrl: '/sdk/queues_bg.wasm' })
+  assert.match(queues.message, /tabmq_bg\.wasm could not be loaded, because it is another file/)
+  await page.route('**/half.wasm', (route) => route.fulfill({ body: WASM.subarray(0, WASM.length >> 1) }))
+  assert.match((await use(page, undefined, { wasmUrl: '/half.wasm' })).message, /half\.wasm.*the file is damaged/)
   const worker = await use(page, undefined, { workerUrl: '/assets/worker.js' })
   assert.match(worker.message, /assets\/worker\.js.*workerUrl/)
+})
+
+for (const [when, bytes] of Object.entries({ 'before its headers': 0, 'in its body': 4000 }))
+  test(`a download of the wasm that stalls ${when} fails, and the next start works`, { timeout: 60_000 }, async (t) => {
+    let requests = 0
+    const server = createServer((_, response) => {
+      response.setHeader('content-type', 'application/wasm').setHeader('access-control-allow-origin', '*')
+      if (++requests > 1) response.end(WASM)
+      else if (bytes > 0) response.write(WASM.subarray(0, bytes))
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    defer(t, () => server.close().closeAllConnections())
+    const page = await (
+      await openChromium(t, { profile: await temporaryProfile(t) })
+    ).open((await site(t, nothing)) + PAGE)
+    await page.clock.install()
+
+    const options = { wasmUrl: `http://127.0.0.1:${server.address().port}/tabmq_bg.wasm` }
+    let failure
+    void use(page, undefined, options).then((result) => (failure = result))
+    await until('the download has begun', () => requests === 1)
+    await until('the start has failed', () => page.clock.runFor(30_000).then(() => failure))
+    assert.match(failure.message, /tabmq_bg\.wasm could not be loaded/)
+    assert.deepEqual(await use(page, undefined, options), { role: 'owner', offset: '0' })
+  })
+
+test('the signal of openJobs ends the wait for the wasm of the queues', { timeout: 60_000 }, async (t) => {
+  const page = await (await openChromium(t)).open((await site(t, nothing)) + PAGE)
+  await use(page)
+  await page.route('**/queues_bg.wasm', () => page.evaluate(() => globalThis.opening.abort(new Error('given up'))))
+  const opening = page.evaluate(async () => {
+    const { openJobs } = await import('/sdk/jobs.js')
+    globalThis.opening = new AbortController()
+    await openJobs(globalThis.cluster, 'uploads', { signal: globalThis.opening.signal })
+  })
+  await assert.rejects(opening, /given up/)
 })
 
 test('hubUrl is loaded or gets a warning, and a cluster in memory has no database', { timeout: 120_000 }, async (t) => {

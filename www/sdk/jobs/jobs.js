@@ -4,13 +4,14 @@ import {
   PACKAGE_VERSION,
   QUEUE_LINK,
   TabmqOptionError,
+  abortSignal,
   check,
   messageOf,
   otherScript,
   refuseOptions,
 } from '../base/index.js'
 import { Store } from '../delivery/index.js'
-import { PIECE_BYTES, persist, randomText } from '../platform/index.js'
+import { PIECE_BYTES, asking, persist, randomText } from '../platform/index.js'
 import { CallOrder } from './call-order.js'
 import { Connection } from './connection.js'
 import { BYTES_MAX, encode } from './data.js'
@@ -85,8 +86,10 @@ export class Jobs {
    * @param {(cluster: unknown) => Promise<unknown>} openQueues
    */
   static async open(source, name, given, openQueues) {
+    const { signal } = Object(given)
+    const opening = () => asking(() => openQueues(source), abortSignal.check(signal) ? signal : undefined)
     /** @type {Link | undefined} */
-    const link = Object(Object(source)[QUEUE_LINK] ? await openQueues(source) : source)[JOBS_LINK]
+    const link = Object(Object(source)[QUEUE_LINK] ? await opening() : source)[JOBS_LINK]
     if (!link) throw new TabmqOptionError('cluster', 'must be what createCluster, openQueues or clientOf has given')
     const options = checked(link, () => {
       if (link.version !== PACKAGE_VERSION) throw new TabmqOptionError('cluster', otherScript('jobs.js'))

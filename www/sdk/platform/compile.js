@@ -1,13 +1,15 @@
 // Compiles the wasm module in a browser: from the script itself (`tabmq/inline`) or from a file.
-import { TabmqStartError, coded } from '../base/index.js'
+import { TabmqStartError, coded, setTimeLimit } from '../base/index.js'
 import { notePolicy } from './content-policy.js'
-import { INLINE_NAME, WASM_NAME } from './file-names.js'
+import { INLINE_NAME, OPENER_NAME, WASM_NAME } from './file-names.js'
 import { wasmFile } from './file-urls.js'
 import { embeddedWasm } from './wasm-text.js'
 
 /** The first bytes of every wasm file. */
 const MAGIC = [0, 0x61, 0x73, 0x6d]
-const HELP = `Import the package as '${INLINE_NAME}', which needs no file, or set wasmUrl to where ${WASM_NAME} is (docs/browser/frameworks.md in the package)`
+const HELP = `Import the package as ${INLINE_NAME}, which needs no file, or pass ${OPENER_NAME} a wasmUrl that says where ${WASM_NAME} is (docs/browser/frameworks.md in the package)`
+/** A download that brings no byte for this long has failed, in ms. All later starts would wait for it. */
+const STALL_MS = 60_000
 
 /**
  * @param {string | URL} [given] the URL of the wasm; by default the package's own
@@ -28,8 +30,8 @@ export async function compile(given, meanwhile) {
     throw new TabmqStartError(
       coded(
         'wasmRefused',
-        "The browser refuses the WebAssembly module: {cause}. (A Content-Security-Policy needs 'wasm-unsafe-eval' in script-src.)",
-        { cause: error },
+        "The browser refuses {url}: {cause}. Either the file is damaged, or a Content-Security-Policy lacks 'wasm-unsafe-eval' in script-src.",
+        { url: url ?? WASM_NAME, cause: error },
       ),
       { cause: error },
     )
@@ -52,19 +54,42 @@ const downloadError = (url, cause) =>
 /**
  * Takes over the download that a page has begun with a preload link. WebKit allows that only without CORS.
  * @param {string | URL} url
+ * @param {AbortSignal} signal
  */
-async function request(url) {
+async function request(url, signal) {
   const links = globalThis.document?.querySelectorAll('link[rel=preload][as=fetch]:not([crossorigin])') ?? []
   if ([...links].some((link) => /** @type {HTMLLinkElement} */ (link).href === String(url))) {
-    const response = await fetch(url, { mode: 'no-cors', credentials: 'include' })
+    const response = await fetch(url, { mode: 'no-cors', credentials: 'include', signal })
     if (response.type !== 'opaque') return response
   }
-  return fetch(url)
+  return fetch(url, { signal })
+}
+
+/**
+ * A response whose body fails if the download stalls.
+ * @param {string | URL} url
+ */
+async function download(url) {
+  const stalled = new AbortController()
+  /** @type {<T>(step: Promise<T>) => Promise<T>} */
+  const inTime = (step) =>
+    step.finally(setTimeLimit(() => stalled.abort(new Error(`nothing has arrived for ${STALL_MS / 1000} s`)), STALL_MS))
+
+  /** @param {ReadableStreamDefaultReader | undefined} reader */
+  async function watch(reader) {
+    let isDone = false
+    while (reader && !isDone) isDone = (await inTime(reader.read())).done
+  }
+
+  const response = await inTime(request(url, stalled.signal))
+  // The response's own reader gets any error too.
+  if (response.ok) watch(response.clone().body?.getReader()).catch(() => {})
+  return response
 }
 
 /** @param {string | URL} url */
 async function fetchWasm(url) {
-  const response = await request(url).catch((error) => {
+  const response = await download(url).catch((error) => {
     throw new TabmqStartError(notLoaded(url, error), { cause: error })
   })
   if (!response.ok) throw new TabmqStartError(notLoaded(url, `HTTP ${response.status}`))

@@ -2,4 +2,6 @@
 // of tabmq/amqp and tabmq/registry.
 export const WASM_NAME = 'tabmq_bg.wasm'
 export const WORKER_NAME = 'worker.js'
-export const INLINE_NAME = 'tabmq/inline'
+export const INLINE_NAME = "'tabmq/inline'"
+/** The function that takes the `wasmUrl`. */
+export const OPENER_NAME = 'createCluster'

@@ -46,8 +46,9 @@ export async function openModule(wasmUrl, meanwhile) {
  */
 export async function useModule(module) {
   await init({ module_or_path: module }).catch((error) => {
-    if (!(error instanceof WebAssembly.LinkError)) throw error
-    const files = 'could not be loaded, because it has another version of tabmq than this script'
+    // It is a TypeError if the module imports from other glue code.
+    if (!(error instanceof WebAssembly.LinkError || error instanceof TypeError)) throw error
+    const files = 'could not be loaded, because it is another file or has another version of tabmq than this script'
     throw new TabmqStartError(
       coded('otherScript', `{script} ${files}: use the files of one version, and reload the page`, {
         script: 'tabmq_bg.wasm',

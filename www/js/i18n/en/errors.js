@@ -253,7 +253,7 @@ export default {
   'error.noLocks': 'This page has no Web Locks (they need https or localhost), so two tabs could write the same data.',
   'error.frame': 'The browser gives this frame no storage: {cause}',
   'error.wasmRefused':
-    "The browser refuses the WebAssembly module. A Content-Security-Policy needs 'wasm-unsafe-eval' in script-src: {cause}",
+    "The browser refuses {url}. Either the file is damaged, or a Content-Security-Policy lacks 'wasm-unsafe-eval' in script-src: {cause}",
   'error.notLoaded': '{url} could not be loaded: {cause}',
   'error.scriptNotLoaded': 'its script could not be loaded',
   'error.otherScript': '{script} has another version of tabmq than the page. Reload the page.',

@@ -240,7 +240,7 @@ export default {
   'error.noLocks': '이 페이지에는 Web Locks가 없어서(https나 localhost 필요) 두 탭이 같은 데이터에 쓸 수 있습니다.',
   'error.frame': '브라우저가 이 프레임에 저장소를 주지 않습니다. {cause}',
   'error.wasmRefused':
-    "브라우저가 WebAssembly 모듈을 거부합니다. Content-Security-Policy의 script-src에 'wasm-unsafe-eval'이 있어야 합니다. {cause}",
+    "브라우저가 {url} 파일을 거부합니다. 파일이 손상되었거나 Content-Security-Policy의 script-src에 'wasm-unsafe-eval'이 없습니다. {cause}",
   'error.notLoaded': '{url} 파일을 불러오지 못했습니다. {cause}',
   'error.scriptNotLoaded': '스크립트를 불러오지 못함',
   'error.otherScript': '{script}의 tabmq 버전이 페이지와 다릅니다. 페이지를 새로 고치세요.',
