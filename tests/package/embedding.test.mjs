@@ -197,7 +197,8 @@ for (const [when, bytes] of Object.entries({ 'before its headers': 0, 'in its bo
     ).open((await site(t, nothing)) + PAGE)
     await page.clock.install()
 
-    const options = { wasmUrl: `http://127.0.0.1:${server.address().port}/tabmq_bg.wasm` }
+    const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
+    const options = { wasmUrl: `http://127.0.0.1:${port}/tabmq_bg.wasm` }
     let failure
     void use(page, undefined, options).then((result) => (failure = result))
     await until('the download has begun', () => requests === 1)
