@@ -203,7 +203,7 @@ for (const [when, bytes] of Object.entries({ 'before its headers': 0, 'in its bo
     void use(page, undefined, options).then((result) => (failure = result))
     await until('the download has begun', () => requests === 1)
     await until('the start has failed', () => page.clock.runFor(30_000).then(() => failure))
-    assert.match(failure.message, /tabmq_bg\.wasm could not be loaded/)
+    assert.match(failure.message, /tabmq_bg\.wasm could not be loaded: nothing has arrived for 60 s$/)
     assert.deepEqual(await use(page, undefined, options), { role: 'owner', offset: '0' })
   })
 

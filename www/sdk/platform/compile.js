@@ -16,12 +16,23 @@ const STALL_MS = 60_000
  * @param {() => Promise<void>} [meanwhile] starts work that runs beside the compiler. It is called once the page's
  *   policy is known, and is awaited, because Chromium holds back its answers while the wasm streams in
  */
-export async function compile(given, meanwhile) {
+export function compile(given, meanwhile) {
+  const stalled = new AbortController()
+  // Browsers replace the reason with their own, such as "The user aborted a request".
+  return load(given, meanwhile, stalled).catch((error) => Promise.reject(stalled.signal.reason ?? error))
+}
+
+/**
+ * @param {string | URL | undefined} given
+ * @param {(() => Promise<void>) | undefined} meanwhile
+ * @param {AbortController} stalled
+ */
+async function load(given, meanwhile, stalled) {
   const embedded =
     given === undefined &&
     (await embeddedWasm.load?.().catch((error) => Promise.reject(downloadError(WASM_NAME, error))))
   const url = given ?? wasmFile()
-  const response = embedded ? unpackEmbedded(embedded) : await fetchWasm(url)
+  const response = embedded ? unpackEmbedded(embedded) : await fetchWasm(url, stalled)
   await meanwhile?.()
   try {
     return await WebAssembly.compileStreaming(response)
@@ -68,12 +79,12 @@ async function request(url, signal) {
 /**
  * A response whose body fails if the download stalls.
  * @param {string | URL} url
+ * @param {AbortController} stalled is then aborted with the error for the program
  */
-async function download(url) {
-  const stalled = new AbortController()
+async function download(url, stalled) {
+  const giveUp = () => stalled.abort(downloadError(url, new Error(`nothing has arrived for ${STALL_MS / 1000} s`)))
   /** @type {<T>(step: Promise<T>) => Promise<T>} */
-  const inTime = (step) =>
-    step.finally(setTimeLimit(() => stalled.abort(new Error(`nothing has arrived for ${STALL_MS / 1000} s`)), STALL_MS))
+  const inTime = (step) => step.finally(setTimeLimit(giveUp, STALL_MS))
 
   /** @param {ReadableStreamDefaultReader | undefined} reader */
   async function watch(reader) {
@@ -87,9 +98,12 @@ async function download(url) {
   return response
 }
 
-/** @param {string | URL} url */
-async function fetchWasm(url) {
-  const response = await download(url).catch((error) => {
+/**
+ * @param {string | URL} url
+ * @param {AbortController} stalled
+ */
+async function fetchWasm(url, stalled) {
+  const response = await download(url, stalled).catch((error) => {
     throw new TabmqStartError(notLoaded(url, error), { cause: error })
   })
   if (!response.ok) throw new TabmqStartError(notLoaded(url, `HTTP ${response.status}`))
