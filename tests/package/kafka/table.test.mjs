@@ -151,6 +151,28 @@ test('a table without events drops its rows at a reset that keeps the definition
   await until('the tables are empty', () => keys().join('') === '')
 })
 
+test("a worker's table finishes a long load although its first records are deleted meanwhile", async (t) => {
+  const { cluster, kafka } = await withTopic(t)
+  const { port, end } = cluster.lend()
+  defer(t, () => end())
+  // The first fetch brings a and b.
+  for (const [key, length] of Object.entries({ a: 1, b: 900_000, c: 900_000 }))
+    await kafka.producer().send({ topic, messages: [{ partition: 0, key, value: key.repeat(length) }] })
+  const slow = cluster.injectFault({ api: 'Fetch', topic, delayMs: 700, count: 'always' })
+
+  let read = ''
+  const worker = (await clientOf(port)).kafka({ logLevel: logLevel.NOTHING })
+  const table = worker.table({ topic, decode: (_, { key }) => (read += key) })
+  await until('the load has begun', () => read)
+  await kafka.admin().deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '1' }] })
+  await table.ready
+  assert.equal(read, 'abc')
+
+  slow.clear()
+  await table.sync()
+  assert.deepEqual([...table.getSnapshot().rows.keys()], ['b', 'c'])
+})
+
 test('an idle table does not use up an injected fault', async (t) => {
   const { cluster } = await withTopic(t)
   // Its last request for the start may follow `ready`.

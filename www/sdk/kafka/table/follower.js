@@ -107,10 +107,13 @@ export class Follower {
    * @param {'highWatermark' | 'lastStable'} [at] by default it waits for open transactions, which a record may follow
    */
   catchUp(waiting, at = 'highWatermark') {
+    // A later reader has nothing that was deleted before the call. A check of each could go on for as long as an
+    // outbox shortens its journal.
+    const earlier = this.reader
     return this.withReader(async (reader) => {
       if (!reader.topicId) return
       const listing = this.admin.listOffsets({ topic: this.#parts.topic, at })
-      const [ends] = await Promise.all([listing, this.#endIfTrimmed(reader)])
+      const [ends] = await Promise.all([listing, reader === earlier && this.#endIfTrimmed(reader)])
       await reader.reach(ends, waiting)
     }, waiting)
   }
@@ -146,7 +149,8 @@ export class Follower {
       await sleep(CHECK_MS, signal)
       const { closed } = this.#parts.shared
       if (closed.aborted && !signal.aborted) return this.#parts.onError(closed.reason)
-      if (this.reader) await this.#endIfTrimmed(this.reader).catch(() => {})
+      // A long load would never end if the topic is trimmed steadily.
+      if (this.reader?.isLoaded) await this.#endIfTrimmed(this.reader).catch(() => {})
       // Needless requests would keep the brokers awake, and use up injected faults.
       if (!this.#parts.shared.watch || this.reader?.hasEnded || this.#checksLeft > 0) await this.#checkTopicId()
     }
