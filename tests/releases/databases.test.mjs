@@ -32,7 +32,7 @@ for (const commit of RELEASES)
   for (const engine of commit === RELEASES.at(-1) ? ENGINES : /** @type {const} */ (['LevelDB'])) {
     test(
       `a cluster of ${commit} opens whole, has every feature, and is then refused by older versions (${engine})`,
-      { ...LONG, tags: ageOf(commit) > 1 ? ['more'] : ageOf(commit) === 0 && engine === 'LevelDB' ? ['quick'] : [] },
+      { ...LONG, tags: ageOf(commit) === 0 && engine === 'LevelDB' ? ['quick'] : ['more'] },
       async (t) => {
         const { contents, jobs, databases } = await storedBy(commit)
         // The queue server's own id.
@@ -55,7 +55,7 @@ for (const commit of RELEASES)
 for (const commit of since('1dd14190'))
   test(
     `a job of ${commit} whose file is stored in pieces runs, from its databases and its snapshot`,
-    LONG,
+    { ...LONG, tags: ['more'] },
     async (t) => {
       const { page } = await withDatabases(t, JSON.parse(String(gunzipSync(await readFile(largeJobOf(commit))))))
       assert.deepEqual(await inTab(page, 'shop-jobs', 'runLarge'), LARGE_RAN)
@@ -173,44 +173,52 @@ test(
   },
 )
 
-test('a frozen tab that blocks the upgrade is named as the cause, and its data stays as it is', LONG, async (t) => {
-  const { contents, databases } = await storedBy(OLDER_RELEASE)
-  const { site, browser, page } = await withDatabases(t, databases)
-  // Like a frozen worker, this connection does not close when it is asked to. The other databases are free.
-  const frozen = await browser.open(site.blank)
-  await frozen.evaluate(async () => {
-    const request = indexedDB.open('tabmq/shop/2')
-    await new Promise((resolve) => (request.onsuccess = resolve))
-    Object.assign(globalThis, { held: request.result })
-  })
+test(
+  'a frozen tab that blocks the upgrade is named as the cause, and its data stays as it is',
+  { ...LONG, tags: ['more'] },
+  async (t) => {
+    const { contents, databases } = await storedBy(OLDER_RELEASE)
+    const { site, browser, page } = await withDatabases(t, databases)
+    // Like a frozen worker, this connection does not close when it is asked to. The other databases are free.
+    const frozen = await browser.open(site.blank)
+    await frozen.evaluate(async () => {
+      const request = indexedDB.open('tabmq/shop/2')
+      await new Promise((resolve) => (request.onsuccess = resolve))
+      Object.assign(globalThis, { held: request.result })
+    })
 
-  await assert.rejects(inTab(page, 'shop', 'open'), ({ message }) => {
-    assert.match(message, /is open in a tab that .* does not respond. Switch to that tab or close it/)
-    assert.doesNotMatch(message, /salvage/)
-    return true
-  })
-  await frozen.close()
-  assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
+    await assert.rejects(inTab(page, 'shop', 'open'), ({ message }) => {
+      assert.match(message, /is open in a tab that .* does not respond. Switch to that tab or close it/)
+      assert.doesNotMatch(message, /salvage/)
+      return true
+    })
+    await frozen.close()
+    assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
 
-  await inTab(page, 'shop', 'open')
-  assert.deepEqual((await inTab(page, 'shop', 'contents')).topics, contents.topics)
-})
+    await inTab(page, 'shop', 'open')
+    assert.deepEqual((await inTab(page, 'shop', 'contents')).topics, contents.topics)
+  },
+)
 
-test('storage that is slow to open for the upgrade gets more time than a tab that blocks it', LONG, async (t) => {
-  const { contents, databases } = await storedBy(OLDER_RELEASE)
-  const { page } = await withDatabases(t, databases)
-  // A request that waits behind another one reports no blocking. This one takes 12 s, and changes nothing.
-  await page.evaluate(async () => {
-    const held = indexedDB.open('tabmq/shop/2')
-    await new Promise((resolve) => (held.onsuccess = resolve))
-    const slow = indexedDB.open('tabmq/shop/2', 1000)
-    slow.onupgradeneeded = () => slow.transaction.abort()
-    slow.onerror = (event) => event.preventDefault()
-    setTimeout(() => held.result.close(), 12_000)
-  })
-  await inTab(page, 'shop', 'open')
-  assert.deepEqual((await inTab(page, 'shop', 'contents')).topics, contents.topics)
-})
+test(
+  'storage that is slow to open for the upgrade gets more time than a tab that blocks it',
+  { ...LONG, tags: ['more'] },
+  async (t) => {
+    const { contents, databases } = await storedBy(OLDER_RELEASE)
+    const { page } = await withDatabases(t, databases)
+    // A request that waits behind another one reports no blocking. This one takes 12 s, and changes nothing.
+    await page.evaluate(async () => {
+      const held = indexedDB.open('tabmq/shop/2')
+      await new Promise((resolve) => (held.onsuccess = resolve))
+      const slow = indexedDB.open('tabmq/shop/2', 1000)
+      slow.onupgradeneeded = () => slow.transaction.abort()
+      slow.onerror = (event) => event.preventDefault()
+      setTimeout(() => held.result.close(), 12_000)
+    })
+    await inTab(page, 'shop', 'open')
+    assert.deepEqual((await inTab(page, 'shop', 'contents')).topics, contents.topics)
+  },
+)
 
 test('a worker.js of another version is named as such', LONG, async (t) => {
   const { browser, page } = await withDatabases(t, [])

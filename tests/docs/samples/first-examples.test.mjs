@@ -210,7 +210,7 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
 
 test(
   'the first examples go through an update, a refusal inside a 200, and a logout',
-  { timeout: 600_000, tags: ['ci'] },
+  { timeout: 600_000 },
   async (t) => {
     const shop = await startServer(t, scriptsOf('docs/browser/quick-start.md', 'cluster'), 1)
     const album = await startServer(t, scriptsOf('docs/browser/jobs.md', 'cluster, uploads'), 1)

@@ -79,7 +79,7 @@ const reopened = (page, databases) =>
 for (const brokers of [1, 3])
   test(
     `damage to a row costs ${brokers === 1 ? 'one broker only its damaged batches' : 'three brokers nothing'}`,
-    { tags: brokers === 1 ? ['more'] : [] },
+    { tags: ['more'] },
     async (t) => {
       const page = await start(t)
       const salvaged = () => page.evaluate(() => globalThis.tools.salvaged(globalThis.tools.tabmq, { name: 'test' }))

@@ -35,85 +35,81 @@ async function smallSite(t, browser) {
 }
 
 for (const engine of ENGINES)
-  test(
-    `a cluster in IndexedDB (${engine})`,
-    { timeout: 600_000, tags: engine === 'LevelDB' ? ['more'] : [] },
-    async (t) => {
-      const browser = await openChromium(t, { engine })
+  test(`a cluster in IndexedDB (${engine})`, { timeout: 600_000 }, async (t) => {
+    const browser = await openChromium(t, { engine })
 
-      await t.test('that is filled at once keeps its reserve, and deletes, fills, reopens and reads', async (t) => {
-        const { page, call, warnings } = await smallSite(t, browser)
-        const storedBytes = 3 * 20_000 * (await call('fill', 'a', 20_000))
-        assert.ok(storedBytes > 0 && storedBytes < QUOTA - 5 * MIB, `${storedBytes} bytes are acked`)
-        await call('remove', 'a')
-        await call('hasRoom')
-        await call('send', 'b')
-        await until('the console says both', () => /quota is reached.*has room again/.test(warnings.join()))
-        // Small chunks are rows of LevelDB, which it frees late. Large ones have their own files.
-        const acked = await call('fill', 'b', 4000)
-        await page.reload()
-        await call('start')
-        await call('read', 'b', acked)
-        await call('remove', 'b')
-        await page.reload()
-        await call('start', 'c')
-        await call('send', 'c')
-      })
+    await t.test('that is filled at once keeps its reserve, and deletes, fills, reopens and reads', async (t) => {
+      const { page, call, warnings } = await smallSite(t, browser)
+      const storedBytes = 3 * 20_000 * (await call('fill', 'a', 20_000))
+      assert.ok(storedBytes > 0 && storedBytes < QUOTA - 5 * MIB, `${storedBytes} bytes are acked`)
+      await call('remove', 'a')
+      await call('hasRoom')
+      await call('send', 'b')
+      await until('the console says both', () => /quota is reached.*has room again/.test(warnings.join()))
+      // Small chunks are rows of LevelDB, which it frees late. Large ones have their own files.
+      const acked = await call('fill', 'b', 4000)
+      await page.reload()
+      await call('start')
+      await call('read', 'b', acked)
+      await call('remove', 'b')
+      await page.reload()
+      await call('start', 'c')
+      await call('send', 'c')
+    })
 
-      await t.test('opens at its quota while another worker has parts of the reserve open', async (t) => {
-        const { call, overdraw, reserved } = await smallSite(t, browser)
-        await reserved()
-        await call('close')
-        await call('lockReserve', '1-0', '2-0', '3-0')
-        await overdraw(1)
-        await call('start')
-        await call('remove', 'a')
-      })
+    await t.test('opens at its quota while another worker has parts of the reserve open', async (t) => {
+      const { call, overdraw, reserved } = await smallSite(t, browser)
+      await reserved()
+      await call('close')
+      await call('lockReserve', '1-0', '2-0', '3-0')
+      await overdraw(1)
+      await call('start')
+      await call('remove', 'a')
+    })
 
-      await t.test('deletes a topic with the reserve of a broker that is down', async (t) => {
-        const { call, overdraw, reserved } = await smallSite(t, browser)
-        await reserved()
-        await call('kill', 3)
-        await overdraw(5)
-        await call('remove', 'a')
-      })
+    await t.test('deletes a topic with the reserve of a broker that is down', async (t) => {
+      const { call, overdraw, reserved } = await smallSite(t, browser)
+      await reserved()
+      await call('kill', 3)
+      await overdraw(5)
+      await call('remove', 'a')
+    })
 
-      await t.test('deletes a damaged entry of the write-ahead log before new writes, also at its quota', async (t) => {
-        const { call, overdraw, reserved } = await smallSite(t, browser)
-        await reserved()
-        await call('sendWide')
-        await call('kill', 1)
-        await call('damageLastEntry', 1)
-        await overdraw(1)
-        await call('restart', 1)
-        assert.equal(await call('hasDamagedEntry', 1), false)
-      })
+    await t.test('deletes a damaged entry of the write-ahead log before new writes, also at its quota', async (t) => {
+      const { call, overdraw, reserved } = await smallSite(t, browser)
+      await reserved()
+      await call('sendWide')
+      await call('kill', 1)
+      await call('damageLastEntry', 1)
+      await overdraw(1)
+      await call('restart', 1)
+      assert.equal(await call('hasDamagedEntry', 1), false)
+    })
 
-      await t.test('runs without one broker whose database does not open, but not without two', async (t) => {
-        const { page, call, warnings } = await smallSite(t, browser)
-        const stored = async () => (await inTab(page, 'dump', 'dump')).find(({ name }) => name === 'tabmq/test/2')
-        await call('send', 'a')
-        await call('close')
-        await call('upgrade', 2)
-        const before = await stored()
-        await call('start', 'c')
-        assert.deepEqual(
-          (await call('brokers')).map(({ state }) => state),
-          ['running', 'crashed', 'running'],
-        )
-        await call('send', 'a')
-        await call('read', 'a', 2)
-        assert.match(
-          warnings.join('\n'),
-          /broker 2 is down: .*newer version.*delete the database tabmq\/test\/2.*salvage/,
-        )
-        assert.deepEqual(await stored(), before)
-        await call('close')
-        await call('upgrade', 3)
-        await assert.rejects(call('start'), /Broker \d did not start: .*newer version/)
-      })
-    },
-  )
+    await t.test('runs without one broker whose database does not open, but not without two', async (t) => {
+      const { page, call, warnings } = await smallSite(t, browser)
+      const stored = async () => (await inTab(page, 'dump', 'dump')).find(({ name }) => name === 'tabmq/test/2')
+      await call('send', 'a')
+      await call('close')
+      await call('upgrade', 2)
+      const before = await stored()
+      await call('start', 'c')
+      assert.deepEqual(
+        (await call('brokers')).map(({ state }) => state),
+        ['running', 'crashed', 'running'],
+      )
+      await call('send', 'a')
+      await call('read', 'a', 2)
+      assert.match(
+        warnings.join('\n'),
+        /broker 2 is down: .*newer version.*delete the database tabmq\/test\/2.*salvage/,
+      )
+      assert.deepEqual(await stored(), before)
+      await call('close')
+      await call('upgrade', 3)
+      await assert.rejects(call('start'), /Broker \d did not start: .*newer version/)
+    })
+  })
 
 test(
   'in Firefox a cluster at its quota reopens, reads and deletes',

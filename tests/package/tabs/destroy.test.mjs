@@ -35,7 +35,7 @@ test('a tab that waits for a cluster gets a new one when the owner destroys it',
   await hasAll(await waiting, [2])
 })
 
-test("a joined tab's destroy rejects if the owner can't delete the data", LIMIT, async (t) => {
+test("a joined tab's destroy rejects if the owner can't delete the data", { ...LIMIT, tags: ['more'] }, async (t) => {
   const openTab = await tabsOf(t)
   await adding(await openTab(), 1)
   const joined = await adding(await openTab(), 2)
@@ -66,25 +66,29 @@ test('a joined tab closes if the owner ends in the middle of the deletion', LIMI
   assert.equal((await closes(joined)).code, 'closedHere')
 })
 
-test('a destroy beside a frozen owner closes all tabs, and can be finished when that wakes up', LIMIT, async (t) => {
-  const openTab = await tabsOf(t)
-  const owner = await adding(await openTab(), 1)
-  const others = [await adding(await openTab(), 2), await adding(await openTab(), 3)]
-  await album(owner, 'beginUpload')
-  const resume = await freeze(owner)
+test(
+  'a destroy beside a frozen owner closes all tabs, and can be finished when that wakes up',
+  { ...LIMIT, tags: ['more'] },
+  async (t) => {
+    const openTab = await tabsOf(t)
+    const owner = await adding(await openTab(), 1)
+    const others = [await adding(await openTab(), 2), await adding(await openTab(), 3)]
+    await album(owner, 'beginUpload')
+    const resume = await freeze(owner)
 
-  // Whether the browser lets it succeed depends on what the owner was doing.
-  await album(others[0], 'destroy').then(
-    async () => assert.deepEqual(await others[0].evaluate(() => indexedDB.databases()), []),
-    (error) => assert.match(error.message, /can't be deleted/),
-  )
-  for (const page of others) {
-    await closes(page)
-    await assert.rejects(album(page, 'add', 9), /closed/)
-  }
+    // Whether the browser lets it succeed depends on what the owner was doing.
+    await album(others[0], 'destroy').then(
+      async () => assert.deepEqual(await others[0].evaluate(() => indexedDB.databases()), []),
+      (error) => assert.match(error.message, /can't be deleted/),
+    )
+    for (const page of others) {
+      await closes(page)
+      await assert.rejects(album(page, 'add', 9), /closed/)
+    }
 
-  await resume()
-  await closes(owner)
-  await album(others[0], 'destroy')
-  await hasAll(await adding(others[0], 4), [4])
-})
+    await resume()
+    await closes(owner)
+    await album(others[0], 'destroy')
+    await hasAll(await adding(others[0], 4), [4])
+  },
+)

@@ -115,7 +115,7 @@ test('a group spreads over tabs, and goes on without a tab that is closed', { ti
 for (const how of ['closed', 'crashed']) {
   test(
     `the owner's tab is ${how} under load: another goes on with the brokers, and every acked record is there once, in order`,
-    { timeout: 240_000 },
+    { timeout: 240_000, tags: how === 'crashed' ? ['ci'] : [] },
     async (t) => {
       const { browser, tabs } = await openTabs(t, 3)
       const [first, second, third] = tabs
@@ -280,7 +280,7 @@ test(
 
 test(
   'a frozen owner is replaced without anybody asking; when it wakes up under load nothing acked is lost or doubled',
-  { timeout: 300_000 },
+  { timeout: 300_000, tags: ['ci'] },
   async (t) => {
     const {
       tabs: [first, second],
@@ -351,7 +351,7 @@ test('a new tab takes over in opening, and leaving it gives the brokers back', {
 
 test(
   'a cluster that one tab destroys is closed in all of them: all that waits is rejected, and its data is gone',
-  { timeout: 120_000 },
+  { timeout: 120_000, tags: ['ci'] },
   async (t) => {
     const {
       tabs: [first, second],
