@@ -145,7 +145,7 @@ test(
   },
 )
 
-test('a full quota rejects add, and jobs that become due meanwhile make room', { timeout: 180_000 }, async (t) => {
+test('a full quota rejects add, and jobs that become due meanwhile make room', { timeout: 360_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
@@ -163,7 +163,8 @@ test('a full quota rejects add, and jobs that become due meanwhile make room', {
     let first
     globalThis.jobs.work(({ id }) => new Response('', { status: id === (first ??= id) ? 500 : 200 }))
   })
-  await until('all have ended', () => isIdle(page))
+  // Chromium can take 30 s to notice free space, and the first job's failures fill it again.
+  await until('all have ended', () => isIdle(page), { timeoutMs: 240_000 })
   await until('there is room', () => call(page, 'add', 'more', { delay: 1e9 }).catch(() => false))
   await restart(page)
   assert.deepEqual(await call(page, 'counts'), { ...NONE, delayed: 1, failed: 1 })
