@@ -163,7 +163,7 @@ test('a full quota rejects add, and jobs that become due meanwhile make room', {
     let first
     globalThis.jobs.work(({ id }) => new Response('', { status: id === (first ??= id) ? 500 : 200 }))
   })
-  // Chromium can take 30 s to notice free space, and the first job's failures fill it again.
+  // Chromium can take 30 s to notice free space, and the storage can then become full once more.
   await until('all have ended', () => isIdle(page), { timeoutMs: 240_000 })
   await until('there is room', () => call(page, 'add', 'more', { delay: 1e9 }).catch(() => false))
   await restart(page)
