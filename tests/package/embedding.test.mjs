@@ -182,30 +182,62 @@ test('a file that a bundler left behind is named, with the setting that helps', 
   assert.match(worker.message, /assets\/worker\.js.*workerUrl/)
 })
 
+/** Serves a wasm file of the package, but only the first `bytes` of it to the first request. */
+async function stallsOnce(t, name, bytes) {
+  const wasm = readFileSync(fromRoot(`dist/sdk/${name}`))
+  let requests = 0
+  const server = createServer((_, response) => {
+    response.setHeader('content-type', 'application/wasm').setHeader('access-control-allow-origin', '*')
+    if (++requests > 1) response.end(wasm)
+    else if (bytes > 0) response.write(wasm.subarray(0, bytes))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  defer(t, () => server.close().closeAllConnections())
+
+  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
+  return {
+    wasmUrl: `http://127.0.0.1:${port}/${name}`,
+    begun: () => until('the download has begun', () => requests === 1),
+  }
+}
+
+async function pageWithClock(t) {
+  const browser = await openChromium(t, { profile: await temporaryProfile(t) })
+  const page = await browser.open((await site(t, nothing)) + PAGE)
+  await page.clock.install()
+  return page
+}
+
 for (const [when, bytes] of Object.entries({ 'before its headers': 0, 'in its body': 4000 }))
   test(`a download of the wasm that stalls ${when} fails, and the next start works`, { timeout: 60_000 }, async (t) => {
-    let requests = 0
-    const server = createServer((_, response) => {
-      response.setHeader('content-type', 'application/wasm').setHeader('access-control-allow-origin', '*')
-      if (++requests > 1) response.end(WASM)
-      else if (bytes > 0) response.write(WASM.subarray(0, bytes))
-    })
-    await once(server.listen(0, '127.0.0.1'), 'listening')
-    defer(t, () => server.close().closeAllConnections())
-    const page = await (
-      await openChromium(t, { profile: await temporaryProfile(t) })
-    ).open((await site(t, nothing)) + PAGE)
-    await page.clock.install()
+    const { wasmUrl, begun } = await stallsOnce(t, 'tabmq_bg.wasm', bytes)
+    const page = await pageWithClock(t)
 
-    const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
-    const options = { wasmUrl: `http://127.0.0.1:${port}/tabmq_bg.wasm` }
     let failure
-    void use(page, undefined, options).then((result) => (failure = result))
-    await until('the download has begun', () => requests === 1)
+    void use(page, undefined, { wasmUrl }).then((result) => (failure = result))
+    await begun()
     await until('the start has failed', () => page.clock.runFor(30_000).then(() => failure))
     assert.match(failure.message, /tabmq_bg\.wasm could not be loaded: nothing has arrived for 60 s$/)
-    assert.deepEqual(await use(page, undefined, options), { role: 'owner', offset: '0' })
+    assert.deepEqual(await use(page, undefined, { wasmUrl }), { role: 'owner', offset: '0' })
   })
+
+test("a download of the registry's wasm that stalls fails, and the next one works", { timeout: 60_000 }, async (t) => {
+  const { wasmUrl, begun } = await stallsOnce(t, 'schemas_bg.wasm', 4000)
+  const page = await pageWithClock(t)
+  await use(page, undefined, { storage: 'memory' })
+  const open = () =>
+    page.evaluate(async (wasmUrl) => {
+      const { openRegistry } = await import('/sdk/registry.js')
+      await openRegistry(globalThis.cluster, { wasmUrl })
+    }, wasmUrl)
+
+  let failure
+  open().catch((error) => (failure = error))
+  await begun()
+  await until('it has failed', () => page.clock.runFor(30_000).then(() => failure))
+  assert.match(failure.message, /schemas_bg\.wasm could not be loaded: nothing has arrived for 60 s/)
+  await open()
+})
 
 test('the signal of openJobs ends the wait for the wasm of the queues', { timeout: 60_000 }, async (t) => {
   const page = await (await openChromium(t)).open((await site(t, nothing)) + PAGE)

@@ -358,7 +358,7 @@ export class Queues {
     const why = this.#route.hasHost
       ? (this.#link.storageProblem?.() ??
         this.reason ??
-        'its journal is still being loaded, or too few brokers are running')
+        'its wasm or its journal is still being loaded, or too few brokers are running')
       : 'the tab that runs the cluster does not answer'
     throw this.#toPublicError(new TabmqStartError(`The queue server was not ready within ${timeout / 1000} s: ${why}`))
   }
