@@ -103,7 +103,8 @@ test('a refusal in the JSON of a 2xx is no acceptance, whatever its type and cli
     ...types.map((type) => ['again', REFUSAL, type, 201]),
     ['again', `\ufeff${REFUSAL}`],
     ['again', `${' '.repeat(5000)}${REFUSAL}\n`],
-    ['again', REFUSAL.padEnd(1 << 20)],
+    ['again', REFUSAL.padStart(2 << 20)],
+    ['again', { data: { rows: 'x'.repeat(2 << 20) }, errors: ERRORS }],
     ['again', REFUSAL.slice(0, 20)],
     ['again', '<br />\n<b>Fatal error</b>: Uncaught PDOException'],
     ['again', `<!-- login -->\n${PAGE}`, ''],
@@ -142,7 +143,7 @@ test('an HTML page is neither an acceptance nor a refusal, whatever its status a
   ]))
 
 test('the program can still read a body that was judged', async (t) => {
-  const bodies = [REFUSAL, '{"id":7}', 'OK', JSON.stringify('é'.repeat(1 << 20))]
+  const bodies = [REFUSAL, '{"id":7}', 'OK', JSON.stringify('é'.repeat(1 << 20)), `["${'é'.repeat(1 << 20)}"]`]
   const address = await addressOf(t, (response, at) => response.end(bodies[at]))
   for (const [name, client] of Object.entries(STREAMING))
     for (const [at, body] of bodies.entries()) {
@@ -158,6 +159,29 @@ test('a body that has arrived already is closed too, if nobody reads it', async 
   await until('it has arrived', () => response.readableLength > 0)
   assert.equal(await outcome(() => response), 'accepted')
   await until('the connection is closed', () => response.destroyed)
+})
+
+test('JSON that is too long to read is no acceptance, but another body is', async (t) => {
+  const long = Buffer.alloc((16 << 20) + 1, '[1,')
+  let open = 0
+  const address = await addressOf(t, (response, type) => {
+    open++
+    response
+      .on('close', () => open--)
+      .writeHead(200, { 'content-type': type })
+      .write(long)
+  })
+  for (const name of ['fetch', 'node:http']) {
+    const client = STREAMING[name]
+    assert.match(await reasonOf(() => client(address + JSON_TYPE)), /Its JSON has more than 16 MiB/, name)
+    assert.equal(await outcome(() => client(`${address}application/x-ndjson`)), 'accepted', name)
+  }
+  await until('the connections are closed', () => open === 0)
+})
+
+test('the last of millions of rows is judged', { timeout: 300_000, tags: ['more'] }, async () => {
+  const body = `[${'{},'.repeat(2_200_000)}${REFUSAL}]`
+  assert.match(await reasonOf(() => new Response(body)), /Not authenticated/)
 })
 
 test('many blanks before a text take no time', { timeout: 10_000 }, async () =>
@@ -191,7 +215,8 @@ test('a body is awaited while it may be JSON, and is no acceptance if it is cut 
     assert.equal(await judged('{"id"', () => answer.end(':7}')), 'accepted', name)
     assert.equal(await judged('{"id"', () => answer.destroy()), 'again', name)
     assert.equal(await judged('more follows'), 'accepted', name)
-    assert.equal(await judged('[' + '1,'.repeat(1 << 19)), 'accepted', name)
+    assert.equal(await judged('[' + '1,'.repeat(1 << 19), () => answer.end('1]')), 'accepted', name)
+    assert.equal(await judged('[' + '1,'.repeat(1 << 19), () => answer.destroy()), 'again', name)
     assert.equal(await judged('', undefined, 'text/event-stream'), 'accepted', name)
   }
 

@@ -32,6 +32,7 @@ const REASON_LENGTH_MAX = 1000
  * @property {string} name the name of the program's function, for errors
  * @property {(status: number) => boolean} isFinal true if no retry can help after this status
  * @property {boolean} [explains] gives each error the `status` and the `body` of the server's answer
+ * @property {boolean} [isBody] set by this file while it judges a parsed body
  */
 
 /**
@@ -121,9 +122,12 @@ function hasErrors(result) {
  * @returns {Promise<Verdict>}
  */
 async function judgeAll(results, policy, seen) {
-  const ofObjects = await Promise.all(results.filter(isObject).map((one) => judge(() => one, policy, seen)))
   // A long list of numbers must not cost a promise each.
-  const verdicts = ofObjects.concat(results.filter((one) => !isObject(one)).map(judgePrimitive))
+  let verdicts = results.filter((one) => !isObject(one)).map(judgePrimitive)
+  const objects = results.filter(isObject)
+  // A body has no promises to wait for, and its rows may be too many for Promise.all.
+  if (policy.isBody) for (const row of objects) verdicts.push(await judge(() => row, policy, seen))
+  else verdicts = [...(await Promise.all(objects.map((one) => judge(() => one, policy, seen)))), ...verdicts]
   const failures = verdicts.filter((verdict) => typeof verdict !== 'string')
   if (failures.length > 0) return failures.reduce((worst, one) => (weight(one) > weight(worst) ? one : worst))
   return verdicts.length > 0 && !verdicts.includes('unknown') ? 'accepted' : 'unknown'
@@ -195,7 +199,7 @@ async function failureOfResponse(response, result, policy, seen) {
 async function failureInBody(json, policy, seen) {
   if (isObject(json) && seen.has(json)) return null
   if (!isList(json)) seen.add(json)
-  const verdict = await judge(() => json, policy, seen)
+  const verdict = await judge(() => json, { ...policy, isBody: true }, seen)
   return typeof verdict === 'string' ? null : verdict
 }
 

@@ -5,8 +5,8 @@ import { BEGINNING, HTML_TYPE } from './page.js'
 
 /** @import { Readable } from 'node:stream' */
 
-/** A stream is read up to this many bytes. A longer body is data, and no refusal. */
-const BYTES_MAX = 1 << 20
+/** A stream is read up to this many bytes. */
+const BYTES_MAX = 16 << 20
 /** The longest wait for a body, in ms. */
 const WAIT_MS = 30_000
 /** A body that only explains a failure gets this long, in ms, and may have this many bytes. */
@@ -36,7 +36,8 @@ const MAY_BE_JSON = /^([{["]|([-\d.]*|[tfn][a-z]{0,4})\s*$)/
  */
 
 /**
- * Resolves with undefined if the body can't be seen. Rejects if it is late or cut off, because it may be a refusal.
+ * Resolves with undefined if the body can't be seen. Rejects if it is late, cut off or too long, because it may be a
+ * refusal.
  * @param {unknown} source text, bytes, a parsed value, a Node stream, or a web stream that may be used up
  * @param {string} type the Content-Type
  * @param {Reading} [reading]
@@ -87,6 +88,9 @@ export function storableBody(body) {
 /** @param {unknown} value */
 const isParsed = (value) => ['Object', 'Array', 'Number', 'Boolean'].includes(tagOf(value))
 
+/** @type {(text: string, type: string) => boolean} */
+const isMeantAsJson = (text, type) => JSON_TYPE.test(type) && /^\s*[{[]/.test(text)
+
 /**
  * @param {string} text a whole body
  * @param {string} type
@@ -98,7 +102,7 @@ function parsed(text, type) {
     return { text: '', json: JSON.parse(text.trim()) }
   } catch (error) {
     // Without a Content-Length, a body that was cut off ends like a whole one.
-    if (JSON_TYPE.test(type) && /^\s*[{[]/.test(text)) throw error
+    if (isMeantAsJson(text, type)) throw error
     return { text }
   }
 }
@@ -147,6 +151,8 @@ async function readEnough(peek, type) {
     if (bytes === undefined) return undefined
     const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes, { stream: true })
     if (bytes.length < size) return parsed(text, type)
+    if (bytes.length > BYTES_MAX && isMeantAsJson(text, type))
+      throw new Error(`Its JSON has more than ${BYTES_MAX >> 20} MiB. Check the response yourself, and return true`)
 
     const mayBePage = text.length < BEGINNING && (HTML_TYPE.test(type) || /^\s*</.test(text))
     if (bytes.length > BYTES_MAX || !(mayBePage || MAY_BE_JSON.test(text.trimStart()))) return { text, isCut: true }
