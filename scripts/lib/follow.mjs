@@ -52,7 +52,7 @@ export function giveUp(site, parts = PARTS) {
  */
 export async function followWithParts(site, signal) {
   const stopped = () => signal?.aborted || giveUp(site)
-  say('the queue server, the Lab and the schema registry follow; the rest of the page works meanwhile')
+  say('Kafka works now; RabbitMQ and ActiveMQ (the queue server), the lessons (the Lab) and the registry follow')
   process.on('exit', stopped)
   let areBuilt = true
   for (const part of PARTS) {
