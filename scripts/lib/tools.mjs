@@ -127,7 +127,8 @@ export const bindgen = () => bindgenTool(BINDGEN, [])
 export const testRunner = () => bindgenTool(TEST_RUNNER, ['--features=test-runner'])
 
 export const trunk = () => crate('trunk', '0.22.1', ['--no-default-features', '--features=rustls'])
-export const wasmPack = () => crate('wasm-pack', '0.15.2')
+/** The lock file of 0.15.2 needs webpki-roots 1.0.11, which not every registry has. */
+export const wasmPack = () => crate('wasm-pack', '0.15.1')
 
 const GECKO = RELEASES.geckodriver
 export const INSTALLED_GECKODRIVER = programIn(toolFolder(GECKO.name, GECKO.version), GECKO.name)
