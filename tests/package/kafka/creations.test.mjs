@@ -13,7 +13,7 @@ const REASONS = /** @type {const} */ ([
   [{ ...ZOOKEEPER, 'default.replication.factor': 2 }, {}, 'new', 'INVALID_REPLICATION_FACTOR', /1 broker/],
   [{ 'num.partitions': 2_000_000 }, {}, 'new', 'POLICY_VIOLATION', /partitions/],
   [{}, {}, 'old_orders', 'INVALID_TOPIC_EXCEPTION', /collides/],
-  [{}, {}, 'no name', 'INVALID_TOPIC_EXCEPTION', /no name/],
+  [{}, {}, 'no name', 'INVALID_TOPIC_EXCEPTION', /no name.* letters, digits/],
   [OFF, {}, 'new', 'UNKNOWN_TOPIC_OR_PARTITION', /auto\.create\.topics\.enable=false/],
   [{}, { allowAutoTopicCreation: false }, 'new', 'UNKNOWN_TOPIC_OR_PARTITION', /allowAutoTopicCreation: false/],
 ])

@@ -21,6 +21,7 @@ const SPARE_BYTES_MAX = 4 * 1024 * 1024
 let spare = NO_BYTES
 /** A file can only be read asynchronously, so later sends would overtake it. */
 const FILE_HINT = '. Pass await file.arrayBuffer(), or use tabmq/jobs, which stores files.'
+const JSON_HINT = '. Convert a number or an object with JSON.stringify.'
 /** The wasm memory that a call needs beside its records, in bytes. */
 const CALL_WEIGHT = 1024
 /** The wasm memory that a record needs for each of its numbers, in bytes. */
@@ -196,7 +197,7 @@ export class Calls {
     const key = Reflect.get(message, 'key')
     const value = Reflect.get(message, 'value')
     const headers = Reflect.get(message, 'headers')
-    if (value === undefined) throw new TabmqOptionError('value', 'must be a text, bytes or null')
+    if (value === undefined) throw new TabmqOptionError('value', 'must be a string, bytes or null')
     this.#numbers.push(
       partitionNumber(Reflect.get(message, 'partition')),
       timeOf(Reflect.get(message, 'timestamp')),
@@ -289,8 +290,8 @@ export class Calls {
     if (typeof value === 'string') return this.#text(value)
     const piece = asBytes(value)
     if (piece) return this.#copy(piece)
-    const hint = ['Blob', 'File'].includes(tagOf(value)) ? FILE_HINT : ''
-    throw new TabmqOptionError(option, `must be a text, bytes or null${hint}`)
+    const hint = ['Blob', 'File'].includes(tagOf(value)) ? FILE_HINT : JSON_HINT
+    throw new TabmqOptionError(option, `must be a string, bytes or null${hint}`)
   }
 
   /** @param {Uint8Array} piece */

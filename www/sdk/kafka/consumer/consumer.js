@@ -141,7 +141,7 @@ export class Consumer {
     if (options.heartbeatInterval >= sessionTimeout)
       throw new TabmqOptionError('heartbeatInterval', `must be lower than sessionTimeout (${sessionTimeout})`)
     if (groupId === undefined && topic === undefined)
-      throw new TabmqOptionError('groupId', 'is required, or topic, to read without a group')
+      throw new TabmqOptionError('groupId', 'is required. To read without a group, pass topic instead.')
     if (groupId !== undefined && (topic ?? from) !== undefined)
       throw new TabmqOptionError('topic', 'is for reading without a group: leave out groupId, or call subscribe')
     if (groupInstanceId !== undefined) {
