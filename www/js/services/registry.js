@@ -103,13 +103,14 @@ export class Registry extends Notifier {
     return this.#lock !== null
   }
 
+  /** Whether another tab runs the services. It is false while that is not known yet. */
   get isElsewhere() {
     return this.#lock?.isHeld === false
   }
 
   /** Whether this tab runs the services. It is false while that is not known yet. */
   get isHere() {
-    return this.#lock ? this.#lock.isHeld && !this.#loading : !this.saved.isShared
+    return this.#lock ? this.#lock.isHeld === true && !this.#loading : !this.saved.isShared
   }
 
   get all() {

@@ -15,7 +15,11 @@ export class TabLock {
    */
   #stealing = null
 
-  isHeld = false
+  /**
+   * Null until the browser has answered the request, which can take seconds on a busy machine.
+   * @type {boolean | null}
+   */
+  isHeld = null
 
   /**
    * @param {string} name
@@ -37,9 +41,12 @@ export class TabLock {
 
   /** Resolves as soon as it is known whether another tab holds the lock. */
   async request() {
-    if (this.#closed.aborted) return
-    navigator.locks.request(this.#mark, { mode: 'shared' }, () => this.#ended).catch(() => {})
-    if (!(await this.#hold({ ifAvailable: true }))) this.#wait()
+    if (!this.#closed.aborted) {
+      navigator.locks.request(this.#mark, { mode: 'shared' }, () => this.#ended).catch(() => {})
+      if (await this.#hold({ ifAvailable: true })) return
+    }
+    this.isHeld = false
+    this.#wait()
   }
 
   async steal() {

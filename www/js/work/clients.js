@@ -1,7 +1,7 @@
 // The page's instances on a topic, as its producers and consumers. One that reads and writes it is both.
 import { duration, number, percent, t } from '../i18n/index.js'
 import { isSource } from '../services/model.js'
-import { instancesElsewhere, instancesHere, stateElsewhere } from './services.js'
+import { instancesElsewhere, instancesHere, kafkaRegistry, stateElsewhere } from './services.js'
 
 /**
  * @typedef {import('./instance.js').KafkaInstance} Instance
@@ -23,10 +23,11 @@ export const clientsElsewhere = (topic) =>
   asClients(instancesElsewhere(), topic).map((client) => ({ ...client, state: stateElsewhere(client.instance) }))
 
 /**
- * Those of any tab. An action on one moves them all to this tab.
+ * Those of any tab, also while no tab has taken charge of them. An action on one moves them all to this tab.
  * @param {string} topic
  */
-export const allClientsOf = (topic) => [...clientsOf(topic), ...clientsElsewhere(topic)]
+export const allClientsOf = (topic) =>
+  kafkaRegistry().isElsewhere ? clientsElsewhere(topic) : asClients(kafkaRegistry().all, topic)
 
 /**
  * @param {Instance[]} instances

@@ -153,6 +153,24 @@ test("a reload counts records behind one from the future, and a second tab's rel
   await says(second, SENTENCE, /^Type a message/)
 })
 
+test('a lone tab claims no other tab while it waits for the lock of its services', async (t) => {
+  const page = await open(t, { view: 'play', oneBroker: true })
+  await page.waitForFunction(() => Object.keys(globalThis.tabmq.store.model.groups.get('baristas')?.committed ?? {})[0])
+  await page.addInitScript(() => {
+    const request = navigator.locks.request.bind(navigator.locks)
+    const answered = new Promise((resolve) => (globalThis.answerLock = resolve))
+    navigator.locks.request = (name, ...rest) =>
+      name.endsWith('kafka') ? answered.then(() => request(name, ...rest)) : request(name, ...rest)
+  })
+  await page.reload()
+  await page.waitForSelector('[data-group=baristas]')
+  assert.doesNotMatch(await page.innerText('main'), /another tab|another client|elsewhere|Delete group/)
+  assert.equal(await page.locator('.pic-client.running [data-menu="/demo"]').count(), 0, 'the lock is held back')
+
+  await page.evaluate(() => globalThis.answerLock())
+  await page.waitForSelector('.pic-client.running [data-menu="/demo"]')
+})
+
 test('a cluster in memory offers no reload, the forms name their client, and a broker has a way to its details', async (t) => {
   const page = await openTopic(t, 'storage=memory')
   await haveDone(page, 'send', 'stop', 'add', 'kill')
