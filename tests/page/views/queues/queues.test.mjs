@@ -249,6 +249,18 @@ test('a double click sends a typed text once, and quick clicks each send the sam
   await waitsIn(page, 'jobs', ['typed', 'next', sample, sample])
 })
 
+test("a form that grows pushes the producers' caption down", async (t) => {
+  const options = { viewport: { width: 1280, height: 720 } }
+  const page = await open(t, { query: 'demo=off&storage=memory', oneBroker: true, options })
+  await add(page, 'exchange', { name: 'ex', type: 'direct' })
+  await add(page, 'queue', { name: 'jobs', source: 'ex', key: 'k' })
+  await page.waitForSelector('.play-form [name=key]')
+  const caption = page.getByText('A producer sends messages')
+  await caption.waitFor()
+  const above = await page.locator('[data-do=add-producer]').boundingBox()
+  assert.ok((await caption.boundingBox()).y >= above.y + above.height, 'it is below the form and its button')
+})
+
 test('a user builds on the picture', async (t) => {
   const page = await open(t, { query: 'demo=off&storage=memory', oneBroker: true })
   await says(page, SENTENCE, /has no queue/)

@@ -306,7 +306,9 @@ export class QueuePicture extends View {
     >
       <svg class="pic-lines" aria-hidden="true"></svg>
       <div class="pic-title qp-of-producer">${t('picture.producers')}</div>
-      <div class="qp-producers">${this.producers.map((one) => producerCard(drawing, one))}${parts.producers?.()}</div>
+      <div class="qp-producers">
+        ${this.producers.map((one) => producerCard(drawing, one))}${parts.producers?.()}${this.#roles(['producer'])}
+      </div>
       <div class="qp-server ${state}" data-server=${state}></div>
       <div class="pic-top qp-head">
         <span
@@ -338,7 +340,7 @@ export class QueuePicture extends View {
             </div>`,
         )}
       </div>
-      ${this.#roles()}
+      ${this.#roles(jms ? ['queue', 'consumer'] : ['exchange', 'queue', 'consumer'])}
       <div class="qp-foot">${parts.journal?.()}</div>
       <div class="pic-flights" aria-hidden="true"></div>
     </div>`
@@ -380,11 +382,13 @@ export class QueuePicture extends View {
     return isTemporary && label ? nodeOf('consumer', label) : nodeOf('queue', name)
   }
 
-  /** Play's first picture has room to say what each column is for. */
-  #roles() {
+  /**
+   * Play's first picture has room to say what each column is for.
+   * @param {string[]} columns
+   */
+  #roles(columns) {
     if (!this.#isSparse) return ''
     const [{ exchange, queues }] = this.#layout.groups
-    const columns = this.scene.jms ? ['producer', 'queue', 'consumer'] : ['producer', 'exchange', 'queue', 'consumer']
     if (queues[0]?.type === 'stream' || (this.scene.jms && exchange.name)) return ''
     return columns.map((column) => html`<p class="qp-role qp-of-${column}">${t(`queues.role.${column}`)}</p>`)
   }
