@@ -64,6 +64,9 @@ test('a failed message keeps its topic, and a keyed one shows its key', LIMIT, a
   await says(page, SENTENCE, /stored “tea”/)
   assert.deepEqual([await endOf(page, 'one'), await endOf(page, 'two')], ['1', '0'])
 
+  await send(page, {}, '')
+  await says(page, '.toast', /^Type a message first\./)
+
   await send(page, { key: 'Ann' }, 'cake')
   await says(page, SENTENCE, /stored “cake”.*Its key “Ann” chose the partition/)
   await becomes(() => texts(page, '.pic-cell.own small'), ['Ann'])

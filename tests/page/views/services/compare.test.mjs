@@ -324,6 +324,8 @@ test('the table agrees with the cards, also after a reload', { timeout: 200_000 
     await becomes(async () => (await system.status('timer')).counts.completed, 2)
     await system.stop('timer')
     await page.click(`${card('topic:orders')} .map-face`)
+    await page.click('.map-send .primary')
+    await page.getByText('Type a message first.').waitFor()
     await page.fill('.map-send [name=message]', 'typed')
     await page.keyboard.press('Enter')
     await becomes(balance, [[3, 0, 0, 0, 3, 0, 0]])

@@ -8,6 +8,7 @@ export default {
   'play.key': 'Key (optional)',
   'play.send': 'Send',
   'play.produce': 'Files, headers and generators',
+  'play.empty': 'Type a message first.',
   'play.notSent': 'The send failed.',
   'play.waitingFor': 'Sending to topic {topic}: {texts}',
   'play.failed': 'Failed: {texts}',

@@ -8,6 +8,7 @@ export default {
   'play.key': '키(선택)',
   'play.send': '보내기',
   'play.produce': '파일, 헤더, 생성기',
+  'play.empty': '메시지를 먼저 입력하세요.',
   'play.notSent': '보내지 못했습니다.',
   'play.waitingFor': '{topic} 토픽에 보내는 중: {texts}',
   'play.failed': '보내지 못함: {texts}',

@@ -42,7 +42,10 @@ export function placeControls(messages, place, found) {
     event.preventDefault()
     const { message, key } = event.target
     const text = message.value
-    if (!text) return message.focus()
+    if (!text) {
+      toast(t('play.empty'))
+      return message.focus()
+    }
     message.value = ''
     const typedKey = routesByKey(place) && !bindingKeys.includes(key.value) ? key.value.trim() : key.value
     const send = (/** @type {AbortSignal} */ signal) => messages.send(place, typedKey, text, signal)

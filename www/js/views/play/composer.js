@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { until } from 'lit/directives/until.js'
 import { app } from '../../app.js'
 import { explain, rich, t } from '../../i18n/index.js'
+import { toast } from '../../kit/toasts.js'
 import { Waiting } from '../../kit/waiting.js'
 import { delayInWords, controllerDelayReason } from '../../state/delay-reasons.js'
 import { hasRegistry } from '../../state/schemas.js'
@@ -81,7 +82,10 @@ export class Composer {
     event.preventDefault()
     const field = /** @type {HTMLInputElement} */ (this.field('message'))
     const draft = { topic: this.#host.topic, key: this.field('key')?.value ?? '', value: field.value }
-    if (!draft.value) return field.focus()
+    if (!draft.value) {
+      toast(t('play.empty'))
+      return field.focus()
+    }
     const isFull = () => this.#unsent.size + this.#failed.length >= UNSENT_MAX
     if (isFull()) this.#error = () => (isFull() ? t('play.tooMany', { max: UNSENT_MAX }) : '')
     else {
