@@ -412,11 +412,20 @@ test('opened from the disk, the page says how to start it', async (t) => {
   await says(page, 'body', /can't run from a file\. Run npm start/)
 })
 
-test('a view whose file does not arrive says so, and the others still open', async (t) => {
+test('a view whose file is late shows it, one whose file does not arrive says so, and the others still open', async (t) => {
   const site = await startSite(t)
   const page = await openPage(await openChromium(t), site)
-  await page.route('**/js/code-*.js', (route) => route.abort())
+  const failure = Promise.withResolvers()
+  await page.route('**/js/code-*.js', (route) => failure.promise.then(() => route.abort()))
+  const look = () =>
+    page.evaluate(() => [
+      getComputedStyle(document.querySelector('[data-entry=code]')).cursor,
+      getComputedStyle(document.querySelector('main > .view')).opacity,
+    ])
   await page.click('[data-entry=code]')
+  await becomes(look, ['progress', '0.5'])
+  failure.resolve(null)
   await says(page, '.toast.bad', /could not be loaded/)
+  await becomes(look, ['pointer', '1'])
   await goTo(page, 'share')
 })

@@ -37,6 +37,11 @@ export class Shell extends View {
   /** The views that were opened, by tag and broker. They keep their state, including typed texts. @type {Map<string, Shown>} */
   #views = new Map()
   #shown = ''
+  /**
+   * The loading of the view that was asked for last.
+   * @type {Promise<unknown> | undefined}
+   */
+  #loading
   /** Only the view at which the page has opened has the tagline and the trademark line. */ #isFirstView = true
   /** The name in the address if no view has it. */ #unknown = ''
   /** @type {(value?: unknown) => void} */ #needCluster = () => {}
@@ -163,8 +168,7 @@ export class Shell extends View {
       if (name === 'play' && !host) for (const sheet of PLAY_STYLES) useStyles(sheet, import.meta.url)
       return this.requestUpdate()
     }
-    await load()
-    await stylesReady()
+    await this.#showBusyUntil(load().then(stylesReady))
     const { param, query, ...now } = route()
     if (now.name !== asked) return
     this.#unknown = name === asked || isShare ? '' : clipped(asked, 30)
@@ -188,6 +192,16 @@ export class Shell extends View {
     if (isShare) showShare().then(() => route().name === 'share' && location.replace(`#/${name}`))
     const scenario = name === 'play' && query.get('scenario')
     if (scenario) (await import('../views/share/offer.js')).offer(scenario)
+  }
+
+  /**
+   * The old view stays while the next one loads, so the page shows that it has taken the click.
+   * @param {Promise<unknown>} loading
+   */
+  #showBusyUntil(loading) {
+    this.#loading = loading
+    this.toggleAttribute('data-loading', true)
+    return loading.finally(() => this.#loading === loading && this.removeAttribute('data-loading'))
   }
 
   /** Drops the views with all that they have fetched, because the Lab's clock has gone back. */
