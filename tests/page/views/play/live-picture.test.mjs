@@ -329,7 +329,9 @@ test('Play shows the topic that the user made or sent to elsewhere', async (t) =
   }
   const known = (topic) => page.waitForFunction((topic) => globalThis.tabmq.store.model.topics.has(topic), topic)
   await page.waitForSelector('[data-arrived]')
+  await says(page, '[data-do=stop-demo]', /^Stop the demo$/)
   await elsewhere(() => create(page, 'payments').then(() => known('payments')), 'payments')
+  await says(page, '[data-do=stop-demo]', /^Stop the demo on coffee-orders$/)
   await elsewhere(() => create(page, 'refunds').then(() => known('refunds')), 'refunds')
   await elsewhere(async () => {
     await page.evaluate(() =>

@@ -1,6 +1,7 @@
 export default {
   'demo.starting': 'The demo is starting. You can already type your message.',
   'demo.stop': 'Stop the demo',
+  'demo.stopOn': 'Stop the demo on {topic}',
   'demo.start': 'Start the demo',
   'demo.elsewhere': 'The demo is running in another tab.',
   'play.message': 'Message',

@@ -1,6 +1,7 @@
 export default {
   'demo.starting': '데모를 시작하는 중입니다. 메시지는 지금 입력해도 됩니다.',
   'demo.stop': '데모 중지',
+  'demo.stopOn': '{topic} 토픽의 데모 중지',
   'demo.start': '데모 시작',
   'demo.elsewhere': '데모는 다른 탭에서 실행 중입니다.',
   'play.message': '메시지',

@@ -399,6 +399,8 @@ class Play extends View {
     if (!members.isActive(demo) && isInUse && this.topic !== demo.topic) return ''
 
     const isRunning = demo.state === 'running' || demo.state === 'starting'
+    // Under the cards of another topic's producers, the button would seem to be theirs.
+    const stop = this.topic && this.topic !== demo.topic ? t('demo.stopOn', { topic: demo.topic }) : t('demo.stop')
     const toggle = async () => {
       this.#subject = this.#hint = this.#reloadSubject = null
       if (demo.state === 'running') return demo.stop()
@@ -407,7 +409,7 @@ class Play extends View {
     }
     return html`<div class="play-demo" data-demo=${demo.state}>
       <button type="button" class="small" data-do=${isRunning ? 'stop-demo' : 'start-demo'} @click=${toggle}>
-        ${t(isRunning ? 'demo.stop' : 'demo.start')}
+        ${isRunning ? stop : t('demo.start')}
       </button>
       <p class="note bad" role="alert">${demo.failure}</p>
     </div>`
