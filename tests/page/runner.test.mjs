@@ -163,6 +163,15 @@ test('a stop finishes the message whose handler has run, and a crash does not', 
   }
 })
 
+test('a stop in the work time of a service without a handler repeats nothing, and a crash does', async () => {
+  for (const isStop of [true, false]) {
+    const { runner, seen } = start(undefined, { handler: null, workMs: 60_000 })
+    await idle()
+    await runner.end({ isStop })
+    assert.deepEqual([seen.sends, seen.settled, seen.interrupted], [[], [], isStop ? 0 : 3])
+  }
+})
+
 test('a source that gains or loses its count gives no two messages the same id', async () => {
   const withCount = (count) =>
     checkService('rabbitmq', { name: 'shop', outputs: [{ kind: 'queue', name: 'out' }], rate: 500, count })

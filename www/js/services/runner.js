@@ -385,6 +385,8 @@ export class Runner {
 
     for (const message of taken) this.#unsettled.add(message)
     if (this.service.workMs) await this.#wait(() => this.service.workMs * taken.length)
+    // Nothing was run or sent yet, so a stop leaves these messages unprocessed, and their next delivery is no repeat.
+    if (this.#isStopping) return taken.forEach((message) => this.#unsettled.delete(message))
 
     /** @type {Incoming[]} */
     const succeeded = []
