@@ -88,6 +88,7 @@ test('a refusal in the JSON of a 2xx is no acceptance, whatever its type and cli
     { errors: ['Not authenticated'] },
     { data: { save: null }, errors: ERRORS },
     [{ data: {} }, { errors: ERRORS }],
+    [{ status: 422 }, { errors: ERRORS }, { status: 422 }],
     { ok: false },
     { error: 'token_expired' },
     { jsonrpc: '2.0', id: 1, error: { code: -32000, message: 'No session' } },
@@ -173,7 +174,8 @@ test('JSON that is too long to read is no acceptance, but another body is', asyn
   })
   for (const name of ['fetch', 'node:http']) {
     const client = STREAMING[name]
-    assert.match(await reasonOf(() => client(address + JSON_TYPE)), /Its JSON has more than 16 MiB/, name)
+    for (const type of [JSON_TYPE, 'text/plain'])
+      assert.match(await reasonOf(() => client(address + type)), /Its JSON has more than 16 MiB/, name)
     assert.equal(await outcome(() => client(`${address}application/x-ndjson`)), 'accepted', name)
   }
   await until('the connections are closed', () => open === 0)

@@ -122,15 +122,32 @@ function hasErrors(result) {
  * @returns {Promise<Verdict>}
  */
 async function judgeAll(results, policy, seen) {
-  // A long list of numbers must not cost a promise each.
-  let verdicts = results.filter((one) => !isObject(one)).map(judgePrimitive)
   const objects = results.filter(isObject)
-  // A body has no promises to wait for, and its rows may be too many for Promise.all.
-  if (policy.isBody) for (const row of objects) verdicts.push(await judge(() => row, policy, seen))
-  else verdicts = [...(await Promise.all(objects.map((one) => judge(() => one, policy, seen)))), ...verdicts]
+  const ofObjects = await (policy.isBody
+    ? judgeRows(objects, policy, seen)
+    : Promise.all(objects.map((one) => judge(() => one, policy, seen))))
+  // A long list of numbers must not cost a promise each.
+  const verdicts = ofObjects.concat(results.filter((one) => !isObject(one)).map(judgePrimitive))
   const failures = verdicts.filter((verdict) => typeof verdict !== 'string')
   if (failures.length > 0) return failures.reduce((worst, one) => (weight(one) > weight(worst) ? one : worst))
   return verdicts.length > 0 && !verdicts.includes('unknown') ? 'accepted' : 'unknown'
+}
+
+/**
+ * Judges the rows of a body in turn, up to the first one that needs a retry. They may be too many for Promise.all.
+ * @param {unknown[]} rows
+ * @param {Policy} policy
+ * @param {Set<unknown>} seen
+ */
+async function judgeRows(rows, policy, seen) {
+  /** @type {Verdict[]} */
+  const verdicts = []
+  for (const row of rows) {
+    const verdict = await judge(() => row, policy, seen)
+    verdicts.push(verdict)
+    if (typeof verdict !== 'string' && !isRejection(verdict.error)) break
+  }
+  return verdicts
 }
 
 /**

@@ -13,6 +13,9 @@ const WAIT_MS = 30_000
 export const EXPLANATION_MS = 1000
 const EXPLANATION_BYTES = 64 << 10
 const JSON_TYPE = /^[^;]*[/+]json\s*(;|$)/i
+/** A stream of JSON values, which may have no end. */
+const JSON_LINES_TYPE = /ndjson|jsonl|json-seq/i
+const JSON_START = /^\s*[{[]/
 /** Text that more bytes could make JSON. Blanks are trimmed first, because matching them here takes quadratic time. */
 const MAY_BE_JSON = /^([{["]|([-\d.]*|[tfn][a-z]{0,4})\s*$)/
 
@@ -88,9 +91,6 @@ export function storableBody(body) {
 /** @param {unknown} value */
 const isParsed = (value) => ['Object', 'Array', 'Number', 'Boolean'].includes(tagOf(value))
 
-/** @type {(text: string, type: string) => boolean} */
-const isMeantAsJson = (text, type) => JSON_TYPE.test(type) && /^\s*[{[]/.test(text)
-
 /**
  * @param {string} text a whole body
  * @param {string} type
@@ -102,7 +102,7 @@ function parsed(text, type) {
     return { text: '', json: JSON.parse(text.trim()) }
   } catch (error) {
     // Without a Content-Length, a body that was cut off ends like a whole one.
-    if (isMeantAsJson(text, type)) throw error
+    if (JSON_TYPE.test(type) && JSON_START.test(text)) throw error
     return { text }
   }
 }
@@ -151,8 +151,8 @@ async function readEnough(peek, type) {
     if (bytes === undefined) return undefined
     const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes, { stream: true })
     if (bytes.length < size) return parsed(text, type)
-    if (bytes.length > BYTES_MAX && isMeantAsJson(text, type))
-      throw new Error(`Its JSON has more than ${BYTES_MAX >> 20} MiB. Check the response yourself, and return true`)
+    if (bytes.length > BYTES_MAX && JSON_START.test(text) && !JSON_LINES_TYPE.test(type))
+      throw new Error(`Its JSON has more than ${BYTES_MAX >> 20} MiB. Read it yourself, and return true for a success`)
 
     const mayBePage = text.length < BEGINNING && (HTML_TYPE.test(type) || /^\s*</.test(text))
     if (bytes.length > BYTES_MAX || !(mayBePage || MAY_BE_JSON.test(text.trimStart()))) return { text, isCut: true }
