@@ -203,6 +203,7 @@ test('only 16 MiB of a backlog are in memory, and all of it is counted and deliv
   const send = (value) => producer.send({ topic, messages: [{ value }] })
   await assert.rejects(send(new Blob(['x'])), { option: 'value', message: /arrayBuffer.*tabmq\/jobs/ })
   await assert.rejects(send({ a: 1 }), { option: 'value', message: /JSON\.stringify/ })
+  await assert.rejects(send(new Map()), { option: 'value', message: /bytes or null$/ })
   await assert.rejects(send(new Uint8Array(3e6)), { type: 'MESSAGE_TOO_LARGE', message: /Raise.*tabmq\/jobs/ })
 })
 

@@ -246,13 +246,10 @@ function wordsOf({ message, type, topic, partition, coded }) {
     topic !== undefined && (isDenial({ type }) ? `topic '${topic}'` : place),
   ].filter(Boolean)
   const named = resources.length > 0 ? `${type} (${resources.join(', ')})` : type
-  if (message === type) return type === 'INVALID_TOPIC_EXCEPTION' ? `${named}: ${TOPIC_RULE}` : named
+  if (message === type) return coded?.code.startsWith('topicName') ? `${named}: ${coded.text}` : named
   const needsName = isDenial({ type }) || type === 'POLICY_VIOLATION' || (group ?? transactionalId) !== undefined
   return needsName && !message.includes(type) ? `${named}: ${message}` : message
 }
-
-const TOPIC_RULE =
-  "a topic's name has 1 to 249 letters, digits, dots, dashes or underscores, and only brokers write to internal topics"
 
 /** @type {Record<string, string>} */
 const GROUP_REFUSALS = {

@@ -22,6 +22,8 @@ let spare = NO_BYTES
 /** A file can only be read asynchronously, so later sends would overtake it. */
 const FILE_HINT = '. Pass await file.arrayBuffer(), or use tabmq/jobs, which stores files.'
 const JSON_HINT = '. Convert a number or an object with JSON.stringify.'
+/** JSON would turn a Map or a promise into `{}`. */
+const JSON_TAGS = ['Object', 'Array', 'Number', 'Boolean']
 /** The wasm memory that a call needs beside its records, in bytes. */
 const CALL_WEIGHT = 1024
 /** The wasm memory that a record needs for each of its numbers, in bytes. */
@@ -290,7 +292,8 @@ export class Calls {
     if (typeof value === 'string') return this.#text(value)
     const piece = asBytes(value)
     if (piece) return this.#copy(piece)
-    const hint = ['Blob', 'File'].includes(tagOf(value)) ? FILE_HINT : JSON_HINT
+    const tag = tagOf(value)
+    const hint = ['Blob', 'File'].includes(tag) ? FILE_HINT : JSON_TAGS.includes(tag) ? JSON_HINT : ''
     throw new TabmqOptionError(option, `must be a string, bytes or null${hint}`)
   }
 
