@@ -52,7 +52,7 @@ export function giveUp(site, parts = PARTS) {
  */
 export async function followWithParts(site, signal) {
   const stopped = () => signal?.aborted || giveUp(site)
-  say('Kafka works now; RabbitMQ and ActiveMQ (the queue server), the lessons (the Lab) and the registry follow')
+  say('Kafka works now; the queue server (RabbitMQ, ActiveMQ), the Lab (lessons) and the schema registry follow')
   process.on('exit', stopped)
   let areBuilt = true
   for (const part of PARTS) {
