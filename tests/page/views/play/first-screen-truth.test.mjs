@@ -159,8 +159,10 @@ test('a lone tab claims no other tab while it waits for the lock of its services
   await page.addInitScript(() => {
     const request = navigator.locks.request.bind(navigator.locks)
     const answered = new Promise((resolve) => (globalThis.answerLock = resolve))
-    navigator.locks.request = (name, ...rest) =>
-      name.endsWith('kafka') ? answered.then(() => request(name, ...rest)) : request(name, ...rest)
+    navigator.locks.request = (...given) => {
+      const pass = () => Reflect.apply(request, null, given)
+      return given[0].endsWith('kafka') ? answered.then(pass) : pass()
+    }
   })
   await page.reload()
   await page.waitForSelector('[data-group=baristas]')

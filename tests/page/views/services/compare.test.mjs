@@ -77,7 +77,9 @@ test('a router is built by clicking, compared, and opened from its link', { time
   await says(page, '.map-handler', /line 2: .*no such drink.*3 keys.*tea ?4/)
   await says(page, '[data-balance] [data-count=waiting]', /^0$/)
   await says(page, '[data-balance] [data-count=lost]', /^2$/)
-  assert.deepEqual(await columnsOf(page, '[data-balance]'), ['sent', 'completed', 'lost', 'waiting'])
+  // Outside a comparison, chance decides whether the barista gives up on a message.
+  const deadColumn = (await services(page).status('barista')).counts.deadLettered > 0 ? ['deadLettered'] : []
+  assert.deepEqual(await columnsOf(page, '[data-balance]'), ['sent', 'completed', ...deadColumn, 'lost', 'waiting'])
   const state = await services(page).stateOf('router')
 
   await page.click('[data-do=compare]')
