@@ -175,7 +175,7 @@ test('JSON that is too long to read is no acceptance, but another body is', asyn
   for (const name of ['fetch', 'node:http']) {
     const client = STREAMING[name]
     for (const type of [JSON_TYPE, 'text/plain'])
-      assert.match(await reasonOf(() => client(address + type)), /Its JSON has more than 16 MiB/, name)
+      assert.match(await reasonOf(() => client(address + type)), /may be JSON, and has over 16 MiB/, name)
     assert.equal(await outcome(() => client(`${address}application/x-ndjson`)), 'accepted', name)
   }
   await until('the connections are closed', () => open === 0)
@@ -250,6 +250,9 @@ test("the body inside a library's result counts, and the server's reason is kept
   assert.ok((await reasonOf(() => supabase(409, { message: 'x'.repeat(1e6) }))).length < 1100)
   const xhr = { status: 500, statusText: '', response: { status: 200, ok: true }, getResponseHeader: () => null }
   assert.equal(await outcome(() => xhr), 'again')
+  const busy = new Response(null, { status: 429, headers: { 'retry-after': '60' } })
+  const requests = () => ({ data: [new Response(null, { status: 500 }), busy, Promise.reject(error)], error: null })
+  assert.equal((await judge(requests, POLICY)).waitMs, 60_000)
   const cycle = { error: null }
   cycle.data = cycle
   assert.equal(await outcome(() => cycle), 'accepted')

@@ -32,7 +32,7 @@ const REASON_LENGTH_MAX = 1000
  * @property {string} name the name of the program's function, for errors
  * @property {(status: number) => boolean} isFinal true if no retry can help after this status
  * @property {boolean} [explains] gives each error the `status` and the `body` of the server's answer
- * @property {boolean} [isBody] set by this file while it judges a parsed body
+ * @property {boolean} [isBody] set by this file while it judges a response's JSON, which has no promises
  */
 
 /**
@@ -201,7 +201,7 @@ async function failureOfResponse(response, result, policy, seen) {
   reason = reasonIn(body?.json) || reason
   if (!isSuccess) return failure(answered + suffixOf(reason), true)
 
-  const refusal = await failureInBody(body?.json, policy, seen)
+  const refusal = await failureInBody(body?.json, { ...policy, isBody: true }, seen)
   if (!refusal) return null
   const message = `${answered}, but its body is a refusal${suffixOf(refusal.error.message)}`
   return { ...failure(message, isRejection(refusal.error)), status: refusal.status ?? status }
@@ -216,7 +216,7 @@ async function failureOfResponse(response, result, policy, seen) {
 async function failureInBody(json, policy, seen) {
   if (isObject(json) && seen.has(json)) return null
   if (!isList(json)) seen.add(json)
-  const verdict = await judge(() => json, { ...policy, isBody: true }, seen)
+  const verdict = await judge(() => json, policy, seen)
   return typeof verdict === 'string' ? null : verdict
 }
 

@@ -152,7 +152,7 @@ async function readEnough(peek, type) {
     const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes, { stream: true })
     if (bytes.length < size) return parsed(text, type)
     if (bytes.length > BYTES_MAX && JSON_START.test(text) && !JSON_LINES_TYPE.test(type))
-      throw new Error(`Its JSON has more than ${BYTES_MAX >> 20} MiB. Read it yourself, and return true for a success`)
+      throw new Error(`It may be JSON, and has over ${BYTES_MAX >> 20} MiB. Read it, and return true for a success`)
 
     const mayBePage = text.length < BEGINNING && (HTML_TYPE.test(type) || /^\s*</.test(text))
     if (bytes.length > BYTES_MAX || !(mayBePage || MAY_BE_JSON.test(text.trimStart()))) return { text, isCut: true }
